@@ -64,6 +64,31 @@ export function serverOfImage(image: string, words: readonly string[]): string |
   return /^(?:postgis|pgvector|timescaledb)$/.test(word) ? 'PostgreSQL' : databaseNamed(word);
 }
 
+/** The ports on which each server gives access to its data by default. */
+const usualPorts: Readonly<Record<string, readonly number[]>> = {
+  PostgreSQL: [5432],
+  MySQL: [3306, 33_060],
+  MongoDB: [27_017, 27_018, 27_019],
+  RabbitMQ: [4369, 5671, 5672, 25_672],
+  Redis: [6379, 16_379],
+  Elasticsearch: [9200, 9300],
+  ClickHouse: [8123, 8443, 9000, 9004, 9005, 9009, 9440],
+  Cassandra: [7000, 7001, 7199, 9042, 9160],
+  InfluxDB: [8086, 8088, 8181],
+  CouchDB: [4369, 5984, 6984],
+  'SQL Server': [1433],
+  Kafka: [9092, 9093],
+  etcd: [2379, 2380],
+  Neo4j: [7473, 7474, 7687],
+  Prometheus: [9090],
+};
+
+/** A database's own ports: the usual ones, and those that its command or variables name, as `--port 6380` and `PGPORT=5433` do. */
+export function serverPorts(database: string, settings: readonly string[]): readonly number[] {
+  const named = settings.join(' ').match(/(?<=(?:port(?:_number)?|(?:^|\s)-p)[ =]*)\d+/gi) ?? [];
+  return [...(usualPorts[database] ?? []), ...named.map(Number)];
+}
+
 /** True for a command or shell script of file tools and clients, and for a base image without a command. */
 export function runsOnlyTools(image: string, words: readonly string[]): boolean {
   if (words.length === 0)

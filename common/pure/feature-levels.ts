@@ -295,6 +295,8 @@ export const featureLevel = {
   missedSince: 7,
   /** A release that runs a job or takes a one-way step fails without its checkpoint. */
   neededCheckpoints: 8,
+  /** A port is open only inside the cluster, or on every address on purpose. A copy of a stack is closed to visitors. */
+  privatePorts: 8,
   /** A database whose new version fails before it has had a client returns to its old one. */
   databaseReturns: 8,
 } as const;

@@ -42,6 +42,14 @@ interface Guarded {
     | undefined;
 }
 
+/** The maintenance of an endpoint set, as it applies to one of its routes. A closed copy serves those that restrict access. */
+export function maintenanceOfRoute<Maintenance extends { readonly isClosedCopy: boolean }>(
+  maintenance: Maintenance | undefined,
+  route: Guarded,
+): Maintenance | undefined {
+  return maintenance?.isClosedCopy && restrictsAccess(route) ? undefined : maintenance;
+}
+
 /** False for a route that admits every visitor, whatever its limits. */
 export function restrictsAccess({ guards }: Guarded): boolean {
   return Boolean(guards && (guards.forwardAuth || guards.authSecret || guards.allow.length > 0));

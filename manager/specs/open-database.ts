@@ -1,19 +1,17 @@
 import { serverOfImage } from '../../common/pure/databases.ts';
-import { PortProtocol, type ServiceSpec } from '../../proto/gen/specs.ts';
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { portText, unnamedOpenPorts } from './port-addresses.ts';
 
-/** Describes a database that publishes ports on every address. `instance` changes with those ports. */
+/** Describes a database that publishes ports without an address. `instance` changes with those ports. */
 export function openDatabase(
   serviceId: string,
-  { task, endpoint }: ServiceSpec,
+  spec: ServiceSpec,
 ): Record<'cause' | 'instance' | 'loopback', string> | undefined {
-  const { image = '', command = [], args = [] } = task?.container ?? {};
+  const { image = '', command = [], args = [] } = spec.task?.container ?? {};
   const database = serverOfImage(image, [...command, ...args]);
-  const open = endpoint?.ports.filter(({ addresses }) => addresses.length === 0) ?? [];
+  const open = unnamedOpenPorts(spec);
   if (database === undefined || open.length === 0) return undefined;
-  const ports = open.map(
-    (one) =>
-      `${one.publishedPort || ''}:${one.targetPort}${one.protocol === PortProtocol.udp ? '/udp' : ''}`,
-  );
+  const ports = open.map(portText);
   const numbers = open.map((one) => one.publishedPort || one.targetPort).join(', ');
   return {
     cause: `publishes port ${numbers} of ${database} on every address, which bypasses the host's firewall`,

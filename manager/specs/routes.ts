@@ -1,17 +1,21 @@
 import {
+  newMaintenance,
   newRouteSettings,
   RouteTls,
   type HttpRoute,
   type Maintenance,
   type RouteSettings,
+  type ServiceSpec,
 } from '../../proto/gen/specs.ts';
 import type { Claim } from '../../proto/gen/changeset.ts';
 import { giveBack, take } from '../store/ops.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { asId } from '../../common/pure/ids.ts';
-import { routesOf } from '../../common/pure/service-routes.ts';
+import { restrictsAccess, routesOf } from '../../common/pure/service-routes.ts';
 import { Table } from '../../proto/gen/objects.ts';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
+import { isClosedCopy } from './stack-copy.ts';
 
 type Routes = readonly HttpRoute[];
 
@@ -25,6 +29,17 @@ export function routeSettingsOf(view: StoreView): RouteSettings {
 
 export function maintenanceOf(view: StoreView, stack: string): Maintenance | undefined {
   return view.row(Table.maintenances, stack)?.spec;
+}
+
+/** Why a service's routes do not serve visitors: its stack is in maintenance, or is a closed copy. */
+export function closureOf(view: StoreView, spec: ServiceSpec): Maintenance | undefined {
+  const stack = spec.labels.get(stackNamespaceLabel) ?? '';
+  const isClosed = isClosedCopy(view, stack) && !routesOf(spec).every(restrictsAccess);
+  const message = 'This copy of a site is closed until it is deployed with --allow visitors.';
+  return (
+    maintenanceOf(view, stack) ??
+    (isClosed ? newMaintenance({ isClosedCopy: true, message, retryAfterSeconds: 60 }) : undefined)
+  );
 }
 
 export function withDefaultPorts(settings: RouteSettings): RouteSettings {

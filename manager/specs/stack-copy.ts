@@ -9,6 +9,11 @@ export function copyOf(view: StoreView, stack: string): StackCopy | undefined {
   return stack === '' ? undefined : view.row(Table.stacks, stack)?.memory.copy;
 }
 
+/** True while a copy's unguarded routes do not serve, and its ports are open only on loopback. */
+export function isClosedCopy(view: StoreView, stack: string): boolean {
+  return copyOf(view, stack)?.isClosed === true;
+}
+
 export function isBarred(view: StoreView, spec: ServiceSpec, what: Allowance): boolean {
   return copyOf(view, spec.labels.get(stackNamespaceLabel) ?? '')?.allowed.includes(what) === false;
 }

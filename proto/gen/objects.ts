@@ -8295,6 +8295,8 @@ export interface StackCopy {
   readonly allowed: readonly string[];
   /** The source volume of each own volume, until all are filled from one checkpoint. */
   readonly unfilled: ReadonlyMap<string, string>;
+  /** Its unguarded routes and its ports are closed. A copy that 0.7.0 made is open although `allowed` lacks `visitors`. Needs the feature `privatePorts`. */
+  readonly isClosed: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8305,6 +8307,7 @@ export function newStackCopy(fields: Partial<StackCopy> = {}): StackCopy {
     sources: fields.sources ?? noItems,
     allowed: fields.allowed ?? noItems,
     unfilled: fields.unfilled ?? noEntries,
+    isClosed: fields.isClosed ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8325,16 +8328,18 @@ export function writeStackCopy(writer: Writer, value: StackCopy): void {
   for (const item of value.sources) writer.string(10, item);
   for (const item of value.allowed) writer.string(18, item);
   writer.stringMap(26, value.unfilled);
+  if (value.isClosed) writer.bool(32, value.isClosed);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackCopyFields: readonly number[] = [1, 2, 3];
+const stackCopyFields: readonly number[] = [1, 2, 3, 4];
 
 export function readStackCopy(reader: Reader): StackCopy {
   const value: Draft<StackCopy> = {
     sources: noItems,
     allowed: noItems,
     unfilled: noEntries,
+    isClosed: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8348,6 +8353,9 @@ export function readStackCopy(reader: Reader): StackCopy {
         break;
       case 26:
         value.unfilled = reader.stringEntry('unfilled', value.unfilled);
+        break;
+      case 32:
+        value.isClosed = reader.bool('isClosed');
         break;
       default:
         unknown = reader.skip(tag, stackCopyFields, unknown);

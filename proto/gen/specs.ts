@@ -655,6 +655,8 @@ export interface Maintenance {
   /** The text for the page; empty for the default. */
   readonly message: string;
   readonly retryAfterSeconds: number;
+  /** The stack is a closed copy, whose routes with a password, a login or an allow list still serve. An older node closes those too. Never stored. */
+  readonly isClosedCopy: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -665,6 +667,7 @@ export function newMaintenance(fields: Partial<Maintenance> = {}): Maintenance {
     allow: fields.allow ?? noItems,
     message: fields.message ?? '',
     retryAfterSeconds: fields.retryAfterSeconds ?? 0,
+    isClosedCopy: fields.isClosedCopy ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -685,16 +688,18 @@ export function writeMaintenance(writer: Writer, value: Maintenance): void {
   for (const item of value.allow) writer.string(10, item);
   if (value.message !== '') writer.string(18, value.message);
   if (value.retryAfterSeconds !== 0) writer.uint32(24, value.retryAfterSeconds, 'Maintenance.retryAfterSeconds');
+  if (value.isClosedCopy) writer.bool(32, value.isClosedCopy);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const maintenanceFields: readonly number[] = [1, 2, 3];
+const maintenanceFields: readonly number[] = [1, 2, 3, 4];
 
 export function readMaintenance(reader: Reader): Maintenance {
   const value: Draft<Maintenance> = {
     allow: noItems,
     message: '',
     retryAfterSeconds: 0,
+    isClosedCopy: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -708,6 +713,9 @@ export function readMaintenance(reader: Reader): Maintenance {
         break;
       case 24:
         value.retryAfterSeconds = reader.uint32('retryAfterSeconds');
+        break;
+      case 32:
+        value.isClosedCopy = reader.bool('isClosedCopy');
         break;
       default:
         unknown = reader.skip(tag, maintenanceFields, unknown);
@@ -3171,6 +3179,8 @@ export interface PortConfig {
   readonly publishMode: PublishMode;
   /** The host addresses on which the port is open; empty = all. The control API sets them from `shoal.ports.address`. */
   readonly addresses: readonly string[];
+  /** Containers reach the port on every address of the nodes, whatever `addresses` says. Needs the feature `privatePorts`. */
+  readonly admitsContainers: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3184,6 +3194,7 @@ export function newPortConfig(fields: Partial<PortConfig> = {}): PortConfig {
     publishedPort: fields.publishedPort ?? 0,
     publishMode: fields.publishMode ?? PublishMode.ingress,
     addresses: fields.addresses ?? noItems,
+    admitsContainers: fields.admitsContainers ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3207,10 +3218,11 @@ export function writePortConfig(writer: Writer, value: PortConfig): void {
   if (value.publishedPort !== 0) writer.uint32(32, value.publishedPort, 'PortConfig.publishedPort');
   if (value.publishMode !== PublishMode.ingress) writer.int32(40, value.publishMode, 'PortConfig.publishMode');
   for (const item of value.addresses) writer.string(50, item);
+  if (value.admitsContainers) writer.bool(56, value.admitsContainers);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const portConfigFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const portConfigFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readPortConfig(reader: Reader): PortConfig {
   const value: Draft<PortConfig> = {
@@ -3220,6 +3232,7 @@ export function readPortConfig(reader: Reader): PortConfig {
     publishedPort: 0,
     publishMode: PublishMode.ingress,
     addresses: noItems,
+    admitsContainers: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3242,6 +3255,9 @@ export function readPortConfig(reader: Reader): PortConfig {
         break;
       case 50:
         value.addresses = reader.added('addresses', value.addresses, reader.string('addresses'));
+        break;
+      case 56:
+        value.admitsContainers = reader.bool('admitsContainers');
         break;
       default:
         unknown = reader.skip(tag, portConfigFields, unknown);

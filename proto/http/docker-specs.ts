@@ -42,7 +42,7 @@ export interface Port {
   readonly TargetPort: number;
   readonly PublishedPort?: number;
   readonly PublishMode: string;
-  /** Shoal's addition, for the label `shoal.ports.address`. */
+  /** Shoal's addition, for the label `shoal.ports.address`. In a release, `0.0.0.0` says that the project names that address. */
   readonly Addresses?: readonly string[];
 }
 

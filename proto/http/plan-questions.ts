@@ -23,6 +23,8 @@ export const questionKinds = {
   fork: 'explicit',
   origin: 'explicit',
   open: 'explicit',
+  close: 'explicit',
+  'close-copy': 'explicit',
   rerun: 'explicit',
   'second-rollback': 'explicit',
   data: 'explicit',

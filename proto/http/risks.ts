@@ -18,7 +18,7 @@ export const riskKinds = {
     until: 'the service is removed, or such a list changes',
   },
   'database-exposed': {
-    when: "A service runs the image of a known database, and publishes a port on every address of the nodes. Published ports bypass the host's firewall, so anyone who reaches a node can connect to the database.",
+    when: "A service runs the image of a known database, and a port for which you have named no address is open on every address of the nodes. Docker's clients and Shoal 0.7.0 publish ports that way. Published ports bypass the host's firewall, so anyone who reaches a node can connect.",
     until: 'the service is removed, or those ports change',
   },
   'database-no-volume': {

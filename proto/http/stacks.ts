@@ -361,10 +361,11 @@ export interface StackRemoval {
   readonly Warnings: readonly string[];
 }
 
-export type Allowance = 'outbound' | 'networks' | 'cron';
+export type Allowance = 'visitors' | 'outbound' | 'networks' | 'cron';
 
 /** What a stack on a copy of another's data lacks until it is allowed. */
 export const allowances: Readonly<Record<Allowance, string>> = {
+  visitors: 'unguarded routes or open ports',
   outbound: 'outbound traffic',
   networks: 'external networks',
   cron: 'cron runs',

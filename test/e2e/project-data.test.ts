@@ -36,6 +36,7 @@ import {
 } from './project-data/writer-steps.ts';
 import { evidenceSteps } from './project-data/evidence-steps.ts';
 import { copySteps } from './project-data/copy-steps.ts';
+import { portSteps } from './project-data/port-steps.ts';
 
 const images = {
   postgres: loadPostgresVolumeImage,
@@ -61,7 +62,8 @@ describe('a fresh deploy', () => {
   projectSteps(cluster);
   evidenceSteps(cluster);
   linkSteps(cluster);
-  describe('copies', { tags: ['long'] }, () => {
+  describe('ports and copies', { tags: ['long'] }, () => {
+    portSteps(cluster);
     copySteps(cluster);
   });
 });

@@ -226,7 +226,7 @@ function databaseService(db: Database, stack: string): object {
     restart: 'always',
     environment: { VERSION: db.version },
     stop_signal: 'SIGINT',
-    ports: [`${databasePort(stack)}:5432`],
+    ports: [`0.0.0.0:${databasePort(stack)}:5432`],
     healthcheck: db.isChecked ? healthcheck(5) : undefined,
     volumes: db.volume ? [`${db.volume}:${path}`] : [],
     deploy: { labels: { 'shoal.backup.mode': db.backupMode } },

@@ -310,7 +310,7 @@ export class User {
     if (this.clients.has(preview)) await this.#act({ kind: 'removePreview' }, { saysYes: true });
     const before =
       (await this.#isAtRest()) && (await cluster.insert(production, (this.#rows += 1)));
-    const flags = ['--expires', '3d', '--data-from', production];
+    const flags = ['--expires', '3d', '--data-from', production, '--allow', 'visitors'];
     const { code, text } = await this.deploy({ stack: preview, flags }, manner);
     const own = (this.#rows += 1);
     const copy = code === 0 && (await cluster.insert(preview, own));

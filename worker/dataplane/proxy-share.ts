@@ -4,7 +4,7 @@ import { newPortFailure, type PortFailure, type ProxyHttp } from '../../proto/ge
 import { portProtocolName, type PortConfig, type RouteSettings } from '../../proto/gen/specs.ts';
 import { httpListenPorts } from './http/listen-ports.ts';
 import { proxyRoutes } from './http/proxy-routes.ts';
-import { publishedKey } from './kernel/frontend-entries.ts';
+import { publishedKey, translatedPorts } from './kernel/frontend-entries.ts';
 
 /** A port that the node needs itself, even while nothing listens on it. */
 export interface ReservedPort {
@@ -90,7 +90,7 @@ export function boundPorts(
 ): Set<string> {
   const failed = new Set(failures.map(({ port, protocol }) => `${port}/${protocol}`));
   const keys = sets
-    .flatMap(({ ports }) => ports)
+    .flatMap(translatedPorts)
     .filter((config) => !failed.has(`${config.publishedPort}/${portProtocolName(config.protocol)}`))
     .flatMap((config) => publishedKey(config) ?? []);
   return new Set(keys);

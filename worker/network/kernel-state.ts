@@ -8,7 +8,7 @@ import {
   type IngressInfo,
   isolatedEntries,
 } from '../dataplane/kernel/desired-entries.ts';
-import { publishedKey } from '../dataplane/kernel/frontend-entries.ts';
+import { publishedKey, translatedPorts } from '../dataplane/kernel/frontend-entries.ts';
 import {
   diffEntries,
   EntryLedger,
@@ -151,7 +151,9 @@ export class KernelState {
     this.#boundPorts = keys;
     if (changed.size === 0) return [];
     return [...this.#parts.desired().sets.values()]
-      .filter(({ ports }) => ports.some((config) => changed.has(publishedKey(config) ?? '')))
+      .filter((set) =>
+        translatedPorts(set).some((config) => changed.has(publishedKey(config) ?? '')),
+      )
       .map(({ serviceId }) => serviceId);
   }
 

@@ -40,7 +40,11 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
       .option('--checkpoint', "copy the stack's data first, and change nothing if that fails")
       .option('--no-checkpoint', 'take no checkpoint')
       .option('--data-from <stack>', "start a new, isolated stack on a copy of that stack's data")
-      .option('--allow <what>', 'give such a copy outbound, networks or cron (repeatable)', collect)
+      .option(
+        '--allow <what>',
+        'give such a copy visitors, outbound, networks or cron (repeatable)',
+        collect,
+      )
       .option('--prune', "remove the stack's services that the project no longer has")
       .option('--pull', "look every image's tag up again")
       .addOption(restoreOption())

@@ -5,6 +5,7 @@ import type { ComposeModel, ComposeNetwork, ComposePort } from '../model.ts';
 import type { Place } from './findings.ts';
 import { objectName } from './names.ts';
 import type { ServiceScope } from './scope.ts';
+import { everyAddress } from '../../../common/pure/port-addresses.ts';
 
 /** Translates a top-level network. */
 export function translateNetwork(
@@ -118,18 +119,20 @@ export function translatePorts({ service, place, labels }: ServiceScope): JsonRe
     const addresses = new Set(ports.get(key)?.addresses).add(addressOf(given.host_ip));
     if (addresses.has('') && addresses.size > 1)
       here.refused('a port cannot be bound both to one address and to all');
-    ports.set(key, { port, addresses });
+    ports.set(key, { port: { ...ports.get(key)?.port, ...port }, addresses });
   }
   const bound = [...ports].flatMap(([key, { addresses }]) =>
     [...addresses].filter(Boolean).map((address) => `${address}:${key}`),
   );
   if (bound.length > 0) labels.set(ComposeLabel.portAddresses, bound.join(','));
-  return [...ports.values()].map(({ port }) => ({
+  return [...ports.values()].map(({ port, addresses }) => ({
     Name: port.name,
     Protocol: port.protocol ?? 'tcp',
     TargetPort: port.target,
     PublishedPort: port.published ? Number(port.published) : undefined,
     PublishMode: port.mode ?? 'ingress',
+    // An older daemon ignores this field, but would refuse the address in the label.
+    Addresses: port.host_ip && addresses.has('') ? [everyAddress] : undefined,
   }));
 }
 

@@ -31,12 +31,16 @@ export function endpointFeed(view: () => StoreView): Feed<string> {
   const feed: Feed<string> = new Feed((event) => {
     if (event.table === Table.nodes && !isSamePresence(event.before, event.after))
       for (const id of setsOn(view(), asId<'node'>(event.key))) feed.add(id);
-    if (event.table === Table.maintenances)
+    if (event.table === Table.maintenances || opensOrClosesCopy(event))
       for (const { id } of servicesOfStack(view(), event.key)) feed.add(id);
     if (affectsRoutes(event) || affectsNames(event)) feed.add(reservedKey);
     return keyOf(event);
   });
   return feed;
+}
+
+function opensOrClosesCopy({ table, before, after }: StoreEvent): boolean {
+  return table === Table.stacks && before?.memory.copy?.isClosed !== after?.memory.copy?.isClosed;
 }
 
 function isSamePresence(before: NodeRow | undefined, after: NodeRow | undefined): boolean {

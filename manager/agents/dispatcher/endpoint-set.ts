@@ -5,7 +5,7 @@ import type { NetworkId, ServiceId } from '../../../common/pure/ids.ts';
 import { isIngress } from '../../allocator/ports.ts';
 import { balancingOf } from '../../specs/balancing-labels.ts';
 import { canaryShareOf, openCanary, trialVersion } from '../../specs/open-canary.ts';
-import { maintenanceOf, dependsOnRules, servedRoutes, commonHosts } from '../../specs/routes.ts';
+import { closureOf, dependsOnRules, servedRoutes, commonHosts } from '../../specs/routes.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
@@ -13,7 +13,6 @@ import type { StoreView } from '../../store/view.ts';
 import { backendsAmong } from './presence.ts';
 import { newTcpPort } from '../../../proto/gen/objects.ts';
 import { listedPorts, routesOf } from '../../../common/pure/service-routes.ts';
-import { stackOf } from '../../specs/stack.ts';
 
 /** Endpoints of one service that are sent to a node. */
 const maxEndpointSetTasks = 8192;
@@ -43,7 +42,7 @@ export function endpointSetOf(
     addressedPorts: ports.filter(({ addresses }) => addresses.length > 0),
     route,
     moreRoutes,
-    maintenance: route && maintenanceOf(view, stackOf(service.current.spec)),
+    maintenance: route && closureOf(view, service.current.spec),
     endpoints: ingress === undefined ? [] : endpointsOf(view, service, ingress),
     holdsRequests: service.current.spec.scaling?.min === 0 && !isStopped(service.current.spec),
     trialVersion: route === undefined ? 0 : trialVersion(service.lifecycle),
@@ -90,8 +89,7 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
   const { spec } = service.current;
   const { route } = spec;
   const served = servedRoutes(view, service);
-  const isRuled =
-    dependsOnRules(routesOf(spec)) || maintenanceOf(view, stackOf(spec)) !== undefined;
+  const isRuled = dependsOnRules(routesOf(spec)) || closureOf(view, spec) !== undefined;
   const outdated = new Map<number, boolean>();
   for (const task of backendsAmong(view, view.tasksOfService(service.id))) {
     const address = addressOn(task, ingress);

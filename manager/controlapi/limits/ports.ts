@@ -1,8 +1,6 @@
 // The ports that a stack token may publish: those that its stack has, those that are granted, and those that are free on every node.
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { ComposeLabel } from '../../../common/pure/labels.ts';
-import { parsePortAddress } from '../../../common/pure/port-addresses.ts';
 import { isGranted } from '../../../common/pure/stack-scope.ts';
 import type { HostListener } from '../../../proto/gen/objects.ts';
 import { portProtocolName, type PortConfig, type ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -17,6 +15,7 @@ import { isSamePort } from '../services/ports.ts';
 import type { Nodes } from '../stacks/local-images.ts';
 import { foreignSpecs, type Limit, type Refusal } from './refusal.ts';
 import { isDown } from '../../store/node-status.ts';
+import { namedAddresses } from '../../specs/port-addresses.ts';
 
 const key = 'ports';
 const firstUserPort = 1024;
@@ -90,24 +89,11 @@ function newPorts({ view, scope, stack }: Limit, spec: ServiceSpec): readonly Po
   return (spec.endpoint?.ports ?? []).filter((port) => {
     if (port.publishedPort === 0 || isGranted(scope, 'port', String(port.publishedPort)))
       return false;
-    const wanted = addressesOf(spec, port);
+    // A port without an address keeps its stored one.
+    const wanted = [...port.addresses, ...namedAddresses(spec.labels, port)];
     const covers = ({ addresses, publishMode }: PortConfig): boolean =>
       publishMode === port.publishMode &&
-      (addresses.length === 0 ||
-        (wanted.length > 0 && wanted.every((one) => addresses.includes(one))));
+      (addresses.length === 0 || wanted.every((one) => addresses.includes(one)));
     return !own.some((one) => isSamePort(one, port) && covers(one));
   });
-}
-
-/** A client's spec has a port's addresses only in a label. None means all. */
-function addressesOf({ labels }: ServiceSpec, port: PortConfig): readonly string[] {
-  return (labels.get(ComposeLabel.portAddresses)?.split(',') ?? [])
-    .flatMap((entry) => parsePortAddress(entry.trim()) ?? [])
-    .filter(
-      ({ published, target, protocol }) =>
-        published === port.publishedPort &&
-        target === port.targetPort &&
-        protocol === portProtocolName(port.protocol),
-    )
-    .map(({ address }) => address);
 }

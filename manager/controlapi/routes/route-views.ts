@@ -22,7 +22,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { dormantLabelWarning } from '../validate/dormant-labels.ts';
 import { olderNodeWarnings, nodesWithout } from './older-nodes.ts';
-import { listedPorts, routesOf } from '../../../common/pure/service-routes.ts';
+import { listedPorts, routesOf, maintenanceOfRoute } from '../../../common/pure/service-routes.ts';
 import { labelsByRoute } from '../../../common/pure/route-names.ts';
 
 interface Views {
@@ -57,6 +57,7 @@ export function routeSummary(
   });
   const login = route.guards?.forwardAuth;
   const outage = login && loginOutage(whole, row, login);
+  const closure = maintenanceOfRoute(set?.maintenance, route);
   const holds = row.current.spec.scaling?.min === 0;
   const isIdle = endpoints.length === 0 && !holds && taken.length < route.hosts.length;
   return {
@@ -76,7 +77,11 @@ export function routeSummary(
     Certificates,
     Problems: [
       ...taken,
-      ...(set?.maintenance ? ['its stack is in maintenance: visitors get 503'] : []),
+      ...(closure
+        ? [
+            `its stack is ${closure.isClosedCopy ? 'a copy without --allow visitors' : 'in maintenance'}: visitors get 503`,
+          ]
+        : []),
       ...new Set(doubts),
       ...(isIdle ? ['no healthy task: requests get 503'] : []),
       ...(outage ? [`${outage}: requests get 503`] : []),

@@ -21,10 +21,10 @@ import { checkNoFork } from './forks.ts';
 import { checkImageTrusted, isPushed, withPushedImage } from './image.ts';
 import { dormantLabelsOf } from '../../specs/label-sets.ts';
 import { dormantLabelWarning, withoutDormantLabels } from '../validate/dormant-labels.ts';
-import { serviceLabelWarnings, withHostOptions } from './labels.ts';
+import { privatePortWarnings, serviceLabelWarnings, withHostOptions } from './labels.ts';
 import { resolveNetworks } from './networks.ts';
 import { withOperatorVolumes } from './operator-volumes.ts';
-import { portAddressWarnings } from './port-addresses.ts';
+import { keepingAddresses, portAddressWarnings } from './port-addresses.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
 import { withRollout } from './rollout.ts';
 import { checkLogins, guardRoute, withRoute } from './route.ts';
@@ -54,6 +54,7 @@ import { withIsolation } from './isolation.ts';
 import { forcedPinWarnings, unpinOps } from '../../specs/image-pin.ts';
 import { lostGuardWarnings } from '../../specs/lost-guards.ts';
 import { olderNodeWarnings, proxyRestartWarnings } from '../routes/older-nodes.ts';
+import { keepingPortsClosed } from '../../specs/private-ports.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -100,7 +101,9 @@ export function admitService(
   checkDependencies(view, given, before);
   const networks = resolveNetworks(view, given, before);
   const isBack = request.kind === 'rollback' || request.kind === 'restore';
-  const authored = isBack ? networks.spec : withShareAuthor(networks.spec, parts.role, before);
+  const authored = isBack
+    ? keepingPortsClosed(view, networks.spec, before ?? networks.spec)
+    : withShareAuthor(networks.spec, parts.role, before);
   const { spec, claims: vipClaims } = resolveFixedVips(view, id, authored);
   if (!isBack && parts.role === 'admin' && parts.isImagePending !== true)
     checkImageTrusted(view, request.spec, spec);
@@ -125,6 +128,7 @@ export function admitService(
       ...(isAlone && !isBack && before ? forcedPinWarnings(view, spec, before) : []),
       ...(isAlone && !isBack && before ? lostGuardWarnings(before, spec) : []),
       ...serviceLabelWarnings(spec),
+      ...(isAlone ? privatePortWarnings(spec) : []),
       ...(row ? [] : newJobWarnings(spec)),
       // A plan names them itself.
       ...(parts.declaresPolicy === undefined ? dormantLabelsOf(spec).map(dormantLabelWarning) : []),
@@ -204,7 +208,9 @@ function completeSpec(
   const group = declaresPolicy === undefined ? current?.group : spec.group;
   const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks, group }, role, current);
   const shipping = withTrees(view, given, { role, pendingTrees }, current);
-  const pinned = withPushedImage(view, withBehaviours(view, shipping, current), { scope, isBuilt });
+  // The plan of a release has chosen the addresses.
+  const bound = declaresPolicy === undefined ? keepingAddresses(view, shipping, current) : shipping;
+  const pinned = withPushedImage(view, withBehaviours(view, bound, current), { scope, isBuilt });
   const barred = withBarredProxies(pinned, scope, current);
   const routed = withRoute(view, withHostOptions(barred, current), current);
   const scaled = withScaling(

@@ -6,7 +6,7 @@ import { overlaps } from '../../releases/host-paths.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
 import { servicesOfStack, shortName, stackOf } from '../../specs/stack.ts';
 import { sharedServices, sharesOf } from '../../specs/shares.ts';
-import { copyOf, isBarred } from '../../specs/stack-copy.ts';
+import { copyOf, isBarred, isClosedCopy } from '../../specs/stack-copy.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { findNetwork } from '../networks/network.ts';
@@ -75,6 +75,8 @@ function* waysOut(view: StoreView, spec: ServiceSpec, stack: string): Generator<
   const external = networks.find((one) => isOverlay(one) && stackOf(one) !== stack);
   if (external && isBarred(view, spec, 'networks'))
     yield `the network ${external.name} is external: deploy with --allow networks`;
+  if (isClosedCopy(view, stack) && !networks.every(isOverlay))
+    yield "only overlay networks can be closed to visitors: use one of the stack's, or deploy with --allow visitors --allow outbound";
   if (!isBarred(view, spec, 'outbound')) return;
   const joins = spec.task?.container?.shares.some(({ kind }) => kind === 'network');
   if (networks.length === 0 ? joins !== true : !networks.every(isOverlay))

@@ -1,12 +1,15 @@
 import { parseHostOptions } from '../../../common/pure/host-options.ts';
 import { labelWarnings } from '../../../common/pure/label-warnings.ts';
-import { RouteLabel, LoginLabel, GuardLabel, ScaleLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel, RouteLabel, ScaleLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { optionLabels } from '../../specs/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
-import { routeLabel, plainLabel } from '../../../common/pure/route-names.ts';
+import { routeLabel } from '../../../common/pure/route-names.ts';
 import { routeLabelsOf } from '../../specs/route-labels.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
+import { loopbackAddress } from '../../../common/pure/port-addresses.ts';
+import { portText, unnamedOpenPorts } from '../../specs/port-addresses.ts';
+import { whyPrivate } from '../../specs/private-ports.ts';
 
 /**
  * Copies the `shoal.container.*` labels into the task spec, so that a changed label replaces the tasks and a rollback restores it.
@@ -25,7 +28,7 @@ export function withHostOptions(spec: ServiceSpec, current?: ServiceSpec): Servi
 }
 
 export function serviceLabelWarnings(spec: ServiceSpec): string[] {
-  return [...idleLabelWarnings(spec), ...unguardedPortWarnings(spec), ...sleepWarnings(spec)];
+  return [...idleLabelWarnings(spec), ...sleepWarnings(spec)];
 }
 
 /** Warnings about the labels that have no effect because they are unknown, misplaced or incomplete. */
@@ -44,15 +47,15 @@ function hostlessRouteWarnings(spec: ServiceSpec): string[] {
   });
 }
 
-function unguardedPortWarnings({ labels, endpoint }: ServiceSpec): string[] {
-  if ((endpoint?.ports.length ?? 0) === 0) return [];
-  return [...labels.keys()]
-    .filter((name) =>
-      [GuardLabel.allow, GuardLabel.auth, LoginLabel.forwardAuth].includes(plainLabel(name)),
-    )
-    .map(
-      (name) => `label ${name} guards only the route: the published ports stay open to everyone`,
-    );
+/** Only Docker's API leaves a private port open without its address. */
+export function privatePortWarnings(spec: ServiceSpec): string[] {
+  return unnamedOpenPorts(spec).flatMap((port) => {
+    const why = whyPrivate(spec, port);
+    const setting = `${ComposeLabel.portAddresses}=${loopbackAddress}:${portText(port)}`;
+    return why
+      ? `port ${port.publishedPort || port.targetPort} ${why}, and is open to everyone: to close it, set the label ${setting}`
+      : [];
+  });
 }
 
 function sleepWarnings({ labels, endpoint }: ServiceSpec): string[] {

@@ -1,51 +1,79 @@
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { ComposeLabel, labelValueError } from '../../../common/pure/labels.ts';
-import { parsePortAddress, type PortAddress } from '../../../common/pure/port-addresses.ts';
-import { portProtocolName, type PortConfig, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import {
+  clusterOnly,
+  everyAddress,
+  parsePortAddress,
+} from '../../../common/pure/port-addresses.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hasAddress } from '../../specs/paths.ts';
-import { behaviourEntries } from '../../specs/behaviours.ts';
+import {
+  addressEntries,
+  counterpartOf,
+  isEntryOf,
+  namedAddresses,
+  portsOf,
+  portText,
+  withAddressEntries,
+  withAddresses,
+  withBoundPorts,
+} from '../../specs/port-addresses.ts';
 import { hostModeAddresses, hostModeRefusal, isFloating } from '../../specs/floating.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
 
 const label = ComposeLabel.portAddresses;
 /** Each address takes a socket on every node. */
 const addressesPerPortMax = 8;
 
+/** Docker's clients cannot send a port's address, so a port without one keeps that of `current`. A removed port loses its entries. */
+export function keepingAddresses(
+  view: StoreView,
+  spec: ServiceSpec,
+  current: ServiceSpec | undefined,
+): ServiceSpec {
+  const [given, stored] = [addressEntries(spec.labels), addressEntries(current?.behaviours)];
+  const used = given.filter((text) => !stored.includes(text) || namesPort(text, spec));
+  const pruned = used.length < given.length ? withAddressEntries(spec, used) : spec;
+  return withAddresses(view, pruned, (port, named) => {
+    const now = counterpartOf(port, spec, current);
+    return named.length === 0 && now ? namedAddresses(current?.behaviours, now) : named;
+  });
+}
+
 /**
- * Copies the addresses of `shoal.ports.address` into the ports, so that a change replaces the tasks
- * and a rollback restores it.
+ * Checks `shoal.ports.address`, and applies it to the ports.
  *
  * @throws ShoalError `invalidSpec {field}`; `levelTooLow` while a node cannot serve such a port
  */
 export function withPortAddresses(
   view: StoreView,
-  spec: ServiceSpec,
+  given: ServiceSpec,
   current?: ServiceSpec,
 ): ServiceSpec {
-  const given = spec.endpoint?.ports ?? [];
-  const known = new Set(given.map(keyOfPort));
-  const entries = behaviourEntries(spec, label).map((text) => {
+  const entries = addressEntries(given.behaviours);
+  for (const text of entries) {
     const entry = parsePortAddress(text);
     if (entry === undefined) throw labelValueError(label, text.slice(0, 100));
-    if (!known.has(keyOfEntry(entry)))
+    if (!namesPort(text, given))
       throw labelValueError(label, text, 'the service publishes no such port');
-    return entry;
-  });
-  if (entries.length > 0 && spec.behaviours.get(label) !== current?.behaviours.get(label))
+    if ([everyAddress, clusterOnly].includes(entry.address))
+      checkFeatureLevel(view, 'privatePorts', `label ${label}: ${entry.address} needs`);
+  }
+  if (entries.length > 0 && given.behaviours.get(label) !== current?.behaviours.get(label))
     checkNodes(view);
-  const byPort = Map.groupBy(entries, keyOfEntry);
-  const ports = given.map((port) => {
-    const key = keyOfPort(port);
-    const addresses = [...new Set(byPort.get(key)?.map(({ address }) => address))].toSorted();
-    if (addresses.length > addressesPerPortMax)
-      throw labelValueError(label, key, `a port has at most ${addressesPerPortMax} addresses`);
-    return { ...port, addresses };
-  });
-  const floating = hostModeAddresses(ports).find((address) => isFloating(view, address));
+  for (const port of portsOf(given)) {
+    const named = namedAddresses(given.behaviours, port);
+    const limit = `a port has at most ${addressesPerPortMax} addresses, or ${everyAddress} alone`;
+    if (named.length > (named.includes(everyAddress) ? 1 : addressesPerPortMax))
+      throw labelValueError(label, portText(port), limit);
+  }
+  const spec = withBoundPorts(view, given);
+  const floating = hostModeAddresses(portsOf(spec)).find((address) => isFloating(view, address));
   if (floating !== undefined) throw labelValueError(label, floating, hostModeRefusal);
-  return spec.endpoint === undefined ? spec : { ...spec, endpoint: { ...spec.endpoint, ports } };
+  return spec;
 }
 
 /** Warns of each IPv4 address of a port that no node reports, other than a floating address. It may yet arrive. */
@@ -59,12 +87,8 @@ export function portAddressWarnings(view: StoreView, spec: ServiceSpec): readonl
     );
 }
 
-function keyOfPort({ publishedPort, targetPort, protocol }: PortConfig): string {
-  return `${publishedPort}:${targetPort}/${portProtocolName(protocol)}`;
-}
-
-function keyOfEntry({ published, target, protocol }: PortAddress): string {
-  return `${published}:${target}/${protocol}`;
+function namesPort(entry: string, spec: ServiceSpec): boolean {
+  return portsOf(spec).some((port) => isEntryOf(parsePortAddress(entry), port));
 }
 
 function checkNodes(view: StoreView): void {

@@ -19,6 +19,9 @@ import { findNode } from '../nodes/node.ts';
 import type { PlanDraft } from './draft.ts';
 import type { StoreView } from '../../store/view.ts';
 import { saveCommand } from '../../volumes/rules/unsaved-data.ts';
+import { restrictsAccess, routesOf } from '../../../common/pure/service-routes.ts';
+import { portsOf } from '../../specs/port-addresses.ts';
+import type { ServiceRow } from '../../store/rows.ts';
 
 /** Sets `draft.copy` to the stack's next record, and lets the plan's view have the data already. */
 export function planCopy(draft: PlanDraft, project: Project): void {
@@ -31,8 +34,15 @@ export function planCopy(draft: PlanDraft, project: Project): void {
   const isFilled = old?.unfilled.size === 0;
   const sources = isFilled ? old.sources : [from, ...(copyOf(view, from)?.sources ?? [])];
   const allowed = [...new Set([...(old?.allowed ?? []), ...allow])];
-  const copy: StackCopy = { sources, allowed, unfilled: new Map() };
-  const barred = Object.entries(allowances).filter(([key]) => !allowed.includes(key));
+  const isClosed = !allowed.includes('visitors') && hasFeature(view, 'privatePorts');
+  if (isClosed && old?.isClosed === false && servicesOfStack(view, id).some(isVisited)) {
+    const text = `Everyone can reach the data of ${from} in ${id}, and this release closes its unguarded routes and its ports. To keep them open, pass --allow visitors.`;
+    draft.ask('close-copy', text);
+  }
+  const copy: StackCopy = { sources, allowed, isClosed, unfilled: new Map() };
+  const barred = Object.entries(allowances).filter(([key]) =>
+    key === 'visitors' ? isClosed : !allowed.includes(key),
+  );
   const limits = barred.map(([key, what]) => `; no ${what} until --allow ${key}`).join('');
   const holds = isFilled ? 'keeps its earlier' : 'gets a';
   const Message = `${id} ${holds} copy of the REAL data of ${from}, with the passwords in it${limits}`;
@@ -47,13 +57,18 @@ export function planCopy(draft: PlanDraft, project: Project): void {
   );
 }
 
+function isVisited({ current: { spec } }: ServiceRow): boolean {
+  return !routesOf(spec).every(restrictsAccess) || portsOf(spec).length > 0;
+}
+
 function whyRefused(
   { view, stack }: PlanDraft,
   project: Project,
   from: string,
 ): string | undefined {
   const unknown = project.allow?.find((one) => !Object.hasOwn(allowances, one));
-  if (unknown !== undefined) return `--allow takes outbound, networks or cron, not "${unknown}"`;
+  if (unknown !== undefined)
+    return `--allow takes visitors, outbound, networks or cron, not "${unknown}"`;
   if (from === '') return `--allow is for a stack of --data-from, and ${stack} is none`;
   if (from === stack) return `give the copy its own name: "shoal deploy NAME --data-from ${from}"`;
   if (!hasFeature(view, 'checkpoints'))
@@ -65,6 +80,8 @@ function whyRefused(
     return project.dataFrom && !isRepeated
       ? `${stack} already has data: leave out --data-from, or first run "shoal stack rm --volumes ${stack}"`
       : undefined;
+  if (!hasFeature(view, 'privatePorts') && !project.allow?.includes('visitors'))
+    return 'only a newer version of Shoal keeps a copy closed to visitors: upgrade all managers, or pass --allow visitors';
   if (servicesOfStack(view, stack).length > 0)
     return `the stack ${stack} exists, and --data-from starts only a new one: choose another name`;
   return servicesOfStack(view, from).length > 0

@@ -1,5 +1,5 @@
 import { restrictsAccess, routesOf } from '../../../common/pure/service-routes.ts';
-import { NodeState, Table } from '../../../proto/gen/objects.ts';
+import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, type HttpRoute } from '../../../proto/gen/specs.ts';
 import { nodeList } from '../../specs/path-warning.ts';
 import { isPublished } from '../../specs/paths.ts';
@@ -8,8 +8,6 @@ import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { openDatabase } from '../../specs/open-database.ts';
-import { riskId } from '../../../proto/http/risks.ts';
 import { maintenanceOf } from '../../specs/routes.ts';
 
 /** Warns about requests that will fail although the deploy succeeds. */
@@ -53,16 +51,6 @@ export function warnOfUntriedRemovals(draft: PlanDraft, services: readonly Servi
   const [gone, left] = [removed, sites].map((some) => shortList(some.map(({ name }) => name)));
   const Message = `the release removes ${gone} after it has tried the routes, and succeeds even if that breaks one: check ${left} afterwards`;
   draft.warnings.push({ Message });
-}
-
-export function warnOfOpenDatabases(draft: PlanDraft, members: readonly ServicePlan[]): void {
-  for (const { id, name, spec } of members) {
-    const open = openDatabase(id, spec);
-    const accepted = draft.view.row(Table.acceptedRisks, riskId('database-exposed', spec.name));
-    if (open === undefined || accepted?.spec.instance === open.instance) continue;
-    const Message = `it ${open.cause}: remove "ports", which other services do not need, or publish ${open.loopback}`;
-    draft.warnings.push({ Service: name, Message });
-  }
 }
 
 /** A task that stops before its replacement starts, or that has a grace period, does not wait for a route's `timeout`. */

@@ -50,7 +50,6 @@ import {
   warnOfCutRequests,
   warnOfFailingVisits,
   warnOfUntriedRemovals,
-  warnOfOpenDatabases,
 } from './plan-visitors.ts';
 import { emptyVolumes } from './plan-empty-volumes.ts';
 import { withLinks } from './plan-links.ts';
@@ -64,7 +63,9 @@ import {
 import { admitVariables, checkVariableChanges } from '../variables/plan-variables.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { copyOf } from '../../specs/stack-copy.ts';
-import { openDatabase } from '../../specs/open-database.ts';
+import { portsOf } from '../../specs/port-addresses.ts';
+import { whyPrivate } from '../../specs/private-ports.ts';
+import { withPlannedPorts } from './plan-ports.ts';
 import { checkHeirs, withMovedRoutes } from './plan-routes.ts';
 import { recordedDependencies } from '../../specs/compose-dependencies.ts';
 import { warnOfBorrowedNames } from './plan-names.ts';
@@ -147,9 +148,10 @@ export function goalOfProject(
       withStored(withOwnStandbys(draft, project, spec), files, unusable),
       files,
     );
+    const bound = project.oneOff ? stored : withPlannedPorts(draft, service.name, stored);
     return {
       ...service,
-      spec: withLinks(draft, stored, service),
+      spec: withLinks(draft, bound, service),
       pendingImage: pending,
       variables: recordOf(service),
     };
@@ -210,7 +212,6 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   warnOfBypassedGuards(draft, members);
   warnOfUnsafeLogins(draft, members);
   warnOfCutRequests(draft, members);
-  warnOfOpenDatabases(draft, members);
   checkVariableChanges(context, members, expires);
   warnOfFailingVisits(draft, stored, members);
   warnOfUntriedRemovals(draft, services);
@@ -220,7 +221,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const isWorking = checkUnchanged(context, members);
   const EmptyVolumes = emptyVolumes(context, members, outcomes, HostPaths);
   const Standbys = planStandbys(draft, members, outcomes);
-  const { copy } = draft;
+  const [{ copy }, old] = [draft, copyOf(stored, draft.stack)];
   const plan = {
     Stack: draft.stack,
     Basis: basisOf(stored, draft.stack, context),
@@ -228,7 +229,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
       isWorking &&
       hasRecordedOrder(context, members) &&
       goal.data === undefined &&
-      (!copy || copy.allowed.length === copyOf(stored, draft.stack)?.allowed.length) &&
+      (!copy || (copy.allowed.length === old?.allowed.length && copy.isClosed === old.isClosed)) &&
       Standbys.every(isSettledStandby) &&
       draft.errors.length + draft.creates.length === 0 &&
       currentRelease(stored.row(Table.stacks, draft.stack)) !== undefined &&
@@ -418,7 +419,8 @@ function adviceFor(
     service.spec.name === fields['service'];
   if (stack.others.some(holds)) return ', which is not in the project: pass --prune';
   if (stack.wanted.some(holds) || fields['protocol'] === 'udp') return '';
-  if (openDatabase('', spec)) return '. Publish another port, or none: other services need none';
+  if (portsOf(spec).some((port) => whyPrivate(spec, port)))
+    return '. Publish another port, or none: other services need none';
   const published = Number(routedPort ?? fields['port']);
   const port = spec.endpoint?.ports.find(({ publishedPort }) => publishedPort === published);
   return `. To share an HTTP port, publish none and set the labels ${RouteLabel.host}=NAME and ${RouteLabel.port}=${port?.targetPort}`;

@@ -33,6 +33,7 @@ import { isScheduled } from '../../specs/cron-labels.ts';
 import { databasesToKeep } from '../../releases/kept-databases.ts';
 import { turnWarnings } from './busy.ts';
 import { withKeptObjects } from './kept-objects.ts';
+import { withPortsAsToday } from './plan-ports.ts';
 
 /** @throws ShoalError `notFound` if the release is not kept */
 export function rollbackTarget(
@@ -115,7 +116,7 @@ export function goalOfRelease(
         for (const mark of Object.values(VerbLabel)) labels.delete(mark);
       return {
         name,
-        spec: { ...spec, labels },
+        spec: withPortsAsToday(context.draft, name, { ...spec, labels }),
         dependsOn: dependsOn.map(dependencyOf),
         pull: false,
         variables,

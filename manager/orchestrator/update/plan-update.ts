@@ -41,6 +41,7 @@ import { mayBeSingleton } from '../../lifecycle/overlap.ts';
 import { isUp } from '../../store/task-state.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { hasRelapsed } from '../../specs/readiness.ts';
+import { keepingPortsClosed } from '../../specs/private-ports.ts';
 
 /** Failed slots that an update's status lists. More failures exceed any `max-failure-ratio`. */
 const maxUpdateFailedSlots = 5000;
@@ -309,7 +310,8 @@ function giveUp(
   const rollback = automaticRollback(service, { status, cause }, now.clusterMs);
   // The rollback ends the canary's weight, so the same change set must stop it.
   const steps = openCanary(status) === undefined ? [] : withdrawSteps(work);
-  return { ...nothing, status: rollback, rollbackTo: target, steps, more: true };
+  const spec = keepingPortsClosed(view, target.spec, service.current.spec);
+  return { ...nothing, status: rollback, rollbackTo: { ...target, spec }, steps, more: true };
 }
 
 /** A paused update keeps its new tasks, except for a canary. */

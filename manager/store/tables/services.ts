@@ -259,6 +259,7 @@ function specLevel(spec: ServiceSpec): number {
     networks: hasNewPort === true,
     oneOffs: spec.oneOff !== undefined,
     placementGroups: spec.group !== undefined,
+    privatePorts: spec.endpoint?.ports.some(({ admitsContainers }) => admitsContainers) === true,
     pushedImages: spec.task?.container?.pushedImage === true,
     referenceBuckets: referencesOf(spec).length > 0,
     routeGuards: spec.route?.guards !== undefined,

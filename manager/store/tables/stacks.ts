@@ -75,6 +75,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
             (data.images.some((one) => one.database) ||
               data.mounts.some((one) => one.pinnedImage || one.server)),
           checkpoints: copy !== undefined,
+          privatePorts: copy?.isClosed === true,
           deployNotes: noteDigests.length > 0,
           composeMounts: pathStates.size > 0,
         }),

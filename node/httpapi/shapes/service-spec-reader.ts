@@ -43,6 +43,7 @@ import {
   updateOrderNames,
 } from './enum-names.ts';
 import { readGenericResources } from './generic-resources.ts';
+import { everyAddress } from '../../../common/pure/port-addresses.ts';
 
 /** The `Runtime` value of a container task. */
 export const containerRuntime = 'container';
@@ -206,6 +207,7 @@ function readPort(port: JsonFields): PortConfig {
       protocolNames,
       PortProtocol.tcp,
     ),
+    addresses: port.texts('Addresses').filter((one) => one === everyAddress),
     targetPort: port.count32('TargetPort'),
     publishedPort: port.count32('PublishedPort'),
     publishMode: port.choiceInAnyCase(

@@ -21,7 +21,11 @@ async function writeStore(cluster: Cluster, targets: readonly string[]): Promise
     },
   };
   const services = {
-    db: { image: `${cluster.registry}/postgres`, ports: ['545${N}:5432'], deploy: on('n2') },
+    db: {
+      image: `${cluster.registry}/postgres`,
+      ports: ['0.0.0.0:545${N}:5432'],
+      deploy: on('n2'),
+    },
     web: {
       ...common,
       command: ['sh', '-c', `${tries}; try; trap 'try; exit' TERM; httpd -f -h /up & wait`],
@@ -49,7 +53,7 @@ export function copySteps(cluster: Cluster): void {
   const sql = (port: number, text: string) =>
     must(cluster.outside(`psql -XAtqc '${text}' -h ${addresses()[0]} -p ${port} -U postgres`));
 
-  test("a copy of a stack has its source's data, serves, and reaches nothing outside", async () => {
+  test("a copy of a stack has its source's data, serves once that is allowed, and reaches nothing outside", async () => {
     await writeStore(cluster, targets());
     await must('N=0 shoal deploy --yes');
     await postgresLedger(cluster, 5450).expectIntact();
@@ -59,6 +63,16 @@ export function copySteps(cluster: Cluster): void {
     const command = 'shoal deploy staging --data-from store';
     expect(await cluster.refusal(`N=0 ${command}`, 'store')).toContain('would share port 5450');
     console.log(await must(command));
+    await must('docker service update -q --force staging_web');
+    for (const one of addresses()) {
+      expect(await must(cluster.outside(`curl -sm 5 -H Host:staging.test ${one}`))).toContain(
+        'closed until it is deployed with --allow visitors',
+      );
+      for (const port of [5451, 8091])
+        expect(await must(cluster.outside(`curl -sm 5 ${one}:${port} || echo $?`))).toBe('7');
+    }
+    expect(await cluster.bed.host(1).curl('http://127.0.0.1:8091/2026/a.png')).toContain('picture');
+    await must('shoal deploy staging --allow visitors');
     await expect.poll(() => sql(5451, 'select id from inserted'), patience).toBe(rows);
     await sql(5451, 'drop table inserted');
     expect(await sql(5450, 'select id from inserted')).toBe(rows);
@@ -74,7 +88,7 @@ export function copySteps(cluster: Cluster): void {
     const oneOff = `shoal compose -p staging run --rm -T mailer sh -c '${reach}; echo tried' 2>/dev/null </dev/null`;
     expect(await must(oneOff)).toBe('tried');
     await must('shoal stack rm --yes staging; shoal deploy staging');
-    expect(await cluster.exec('staging_web', 'cat /up/staging')).toMatch(/^(?:tried\n){6}tried$/);
+    expect(await cluster.exec('staging_web', 'cat /up/staging')).toMatch(/^(?:tried\n){10}tried$/);
     await must('shoal deploy staging --allow outbound');
     for (const service of ['staging_web', 'staging_mailer'])
       expect(await cluster.exec(service, reach)).toBe(targets().join('\n'));

@@ -90,7 +90,11 @@ function mountSteps(cluster: Cluster): void {
 
 function imageSteps(cluster: Cluster): void {
   const write = (stack: string, tag: string, volumes: string[] = []) => {
-    const app = { image: `${cluster.registry}/postgres:${tag}`, ports: ['5440:5432'], volumes };
+    const app = {
+      image: `${cluster.registry}/postgres:${tag}`,
+      ports: ['0.0.0.0:5440:5432'],
+      volumes,
+    };
     return writeApp(cluster, stack, app, { rows: {} });
   };
   /** Deploys an image that would hide the rows, and returns the id of its question. */

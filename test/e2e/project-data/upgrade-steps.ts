@@ -24,7 +24,9 @@ export function upgradeSteps(cluster: Cluster, release: Release): void {
     const events = 'docker events --since 1 --until 0s --filter type=cluster';
     await expect.poll(() => cluster.must(events), patience).toContain(`level.new=${newestLevel}`);
     await cluster.must('docker swarm update --dispatcher-heartbeat 5s');
-    expect(await cluster.must('shoal deploy', 'books')).not.toMatch(/^\s*[~+-] /m);
+    // The deploy only records that the file opens the databases' ports on purpose.
+    const plan = await cluster.must('shoal deploy', 'books');
+    expect(plan).not.toMatch(/^\s*[~+-] (?!.*shoal\.ports\.address)/m);
     await expect.poll(() => cluster.problems(), patience).toEqual([]);
     expect(await containers()).toEqual(before);
   });

@@ -72,7 +72,7 @@ async function checkAddresses({ bed }: Cluster): Promise<void> {
     'Address = ::1',
   );
 
-  await docker(manager, 'service update -d --label-rm shoal.ports.address bound');
+  await docker(manager, 'service update -d --label-add shoal.ports.address=0.0.0.0:8101:80 bound');
   await expect.poll(() => bed.curl(worker, 8101), patiently).toBeDefined();
   await docker(manager, 'service rollback -d bound');
   await expectBound();

@@ -35,7 +35,7 @@ const networking = {
       labels: { shoal.placement.sticky: "false" }
       placement: { constraints: [node.role == worker] }`,
   /** Every node forwards the port to the home. */
-  overlay: 'ports: ["5432:5432"]',
+  overlay: 'ports: ["0.0.0.0:5432:5432"]',
 };
 
 const composeFile = (network: keyof typeof networking) => `services:

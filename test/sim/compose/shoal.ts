@@ -39,6 +39,7 @@ const options = Object.fromEntries([
     (name) => [name, { type: 'boolean' }],
   ),
   ['keep-volumes', { type: 'boolean' }],
+  ['allow', { type: 'string', multiple: true }],
   ['timeout', { type: 'string' }],
   ...[
     'expires',

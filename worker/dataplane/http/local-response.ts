@@ -20,8 +20,9 @@ export class MaintenanceResponse extends LocalResponse {
   /** The operator's text for the page. */
   readonly message: string;
 
-  constructor({ message, retryAfterSeconds }: Maintenance) {
-    super(503, 'the site is under maintenance\n', `Retry-After: ${retryAfterSeconds}\r\n`);
+  constructor({ message, retryAfterSeconds, isClosedCopy }: Maintenance) {
+    const text = isClosedCopy ? message : 'the site is under maintenance';
+    super(503, `${text}\n`, `Retry-After: ${retryAfterSeconds}\r\n`);
     this.message = message;
   }
 }

@@ -7,7 +7,7 @@ import {
   type ProxyRoute,
 } from '../../../proto/gen/node.ts';
 import { RouteTls, type RouteSettings, type HttpRoute } from '../../../proto/gen/specs.ts';
-import { listedPorts, routesOf } from '../../../common/pure/service-routes.ts';
+import { listedPorts, maintenanceOfRoute, routesOf } from '../../../common/pure/service-routes.ts';
 
 /** The error pages of all routes together. */
 const maxPageChars = 4_000_000;
@@ -62,7 +62,7 @@ function routeOf(set: EndpointSet, route: HttpRoute, index: number): ProxyRoute 
     rules,
     port: route.port,
     holdsRequests,
-    maintenance: set.maintenance,
+    maintenance: maintenanceOfRoute(set.maintenance, route),
     tls: route.tls !== RouteTls.off,
     backends: endpoints.map((endpoint) => {
       const { taskId, address, routePort, guardedRoutePort, specVersion, isOutdated } = endpoint;

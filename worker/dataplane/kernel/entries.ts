@@ -19,6 +19,7 @@ export type NftCollection =
   | 'ports'
   | 'closed_ports'
   | 'counted_ports'
+  | 'container_ports'
   | 'port_backends'
   | 'peer_zones'
   | 'peer_marks'

@@ -23,14 +23,19 @@ export function portEntries(
 ): Entry[] {
   if (set.balancing?.proxy === true) return [];
   const sorted = backends.toSorted();
-  return set.ports.flatMap((config) => {
+  return translatedPorts(set).flatMap((config) => {
     const key = publishedKey(config);
     if (key === undefined || !boundPorts.has(key)) return [];
-    const counted = entry('counted_ports', key);
-    if (sorted.length === 0) return [counted, entry('closed_ports', key)];
+    const gate = entry(config.admitsContainers ? 'container_ports' : 'counted_ports', key);
+    if (sorted.length === 0) return [gate, entry('closed_ports', key)];
     const targets = sorted.map((address) => `${address} . ${config.targetPort}`);
-    return [counted, ...balanced(set, 'ports', key, targets)];
+    return [gate, ...balanced(set, 'ports', key, targets)];
   });
+}
+
+/** The ports that the kernel may translate. The proxy alone serves the others. */
+export function translatedPorts({ ports, addressedPorts }: EndpointSet): readonly PortConfig[] {
+  return [...ports, ...addressedPorts.filter(({ admitsContainers }) => admitsContainers)];
 }
 
 /** The nftables key of a published port; undefined for a port that the kernel cannot translate. */

@@ -64,6 +64,8 @@ export const nftCollections: Readonly<Record<NftCollection, string>> = {
   // The kernel counts the matches of each element. An element of `ports` could not keep the count,
   // because it is replaced when the number of backends changes.
   counted_ports: 'type inet_proto . inet_service; counter;',
+  // The keys of `ports` that only containers may use.
+  container_ports: 'type inet_proto . inet_service;',
   port_backends: 'type inet_proto . inet_service . mark : ipv4_addr . inet_service;',
   peer_zones: 'typeof ether saddr : ct zone;',
   peer_marks: 'type ether_addr : mark;',
@@ -89,6 +91,7 @@ const tunnel = `"${tunnelDevice}*"`;
 const tcpOrUdp = 'meta l4proto { tcp, udp }';
 const port = 'meta l4proto . th dport';
 const notLoopback = 'ip daddr != 127.0.0.0/8 ip saddr != 127.0.0.0/8';
+const toOwnAddress = 'ip daddr != @nets fib daddr type local';
 const toIngress = `iifname ${tunnel} ip daddr @ingress`;
 const isSteered = `ct direction reply ct mark & ${replyFlag} != 0 ct status & dnat == 0`;
 const foreignVxlan = `udp dport @vxlan_port @th,96,24 ${vni} ip saddr != @nodes`;
@@ -124,7 +127,7 @@ const natChains: readonly NftChain[] = [
       // tracked it must stay with the proxy.
       'tcp flags & syn == 0 return',
       // A NAT chain sees only the first packet of a connection, so `counted_ports` counts connections.
-      `${notLoopback} ip daddr != @nets fib daddr type local ${port} @counted_ports ${port} vmap @ports`,
+      `${notLoopback} ${toOwnAddress} ${port} @counted_ports ${port} vmap @ports`,
     ],
   },
   {
@@ -133,6 +136,12 @@ const natChains: readonly NftChain[] = [
     rules: [
       `iifname ${bridge} ${tcpOrUdp} th dport 53 dnat to ip daddr map @dns : ${dnsPort}`,
       'jump services',
+      // Another node would take the container for an outside client, so its own node picks the backend.
+      ...taskBridges.flatMap((device) =>
+        [toOwnAddress, 'ip daddr @route_hosts'].map(
+          (node) => `iifname ${device} ${port} @container_ports ${node} ${port} vmap @ports`,
+        ),
+      ),
       // Another node's proxy would take a masqueraded container for this node. The local proxy sees the container's own address.
       ...taskBridges.map(
         (device) =>
@@ -140,7 +149,15 @@ const natChains: readonly NftChain[] = [
       ),
     ],
   },
-  { name: 'nat_output', hook: 'type nat hook output priority -105;', rules: ['jump services'] },
+  {
+    name: 'nat_output',
+    hook: 'type nat hook output priority -105;',
+    rules: [
+      'jump services',
+      // For containers on the host network.
+      `${notLoopback} ${port} @container_ports ${toOwnAddress} ${port} vmap @ports`,
+    ],
+  },
   {
     name: 'nat_postrouting',
     hook: 'type nat hook postrouting priority 95;',

@@ -471,7 +471,8 @@ export const composeKeys: KeyTexts = {
     example: 'pre_stop:\n  - { command: sync }',
   },
   'ports.address': {
-    about: 'Opens a published port only on one address of the nodes.',
+    about:
+      'Opens a published port only on one address of the nodes. `0.0.0.0` opens it on all, and `cluster` on loopback and to containers.',
     example: 'ports: ["127.0.0.1:5432:5432"]',
   },
   vip: {

@@ -80,6 +80,14 @@ export const questionTexts: readonly PlanQuestion[] = [
     'A route of the service, or a path of it, would lose its password, its login or its allow list. In a rollback, `--yes` is enough.',
   ),
   planQuestion(
+    'close/SERVICE',
+    'A port that leads to a database, or around the guards of a route, is open to everyone, and the release closes it to clients outside the cluster. The address `0.0.0.0` in `ports` keeps it open.',
+  ),
+  planQuestion(
+    'close-copy',
+    'Shoal 0.7.0 made this stack with `--data-from`, and the release closes its unguarded routes and its ports. `--allow visitors` keeps them open.',
+  ),
+  planQuestion(
     'rerun/SERVICE',
     '`compose run` would first start this dependency, such as a migration, with the image that a rollback has replaced. `--no-deps` leaves it out.',
   ),

@@ -6,17 +6,17 @@ services:
   db:
     <<: *service
     image: ${REGISTRY}/postgres
-    ports: ['5432:5432']
+    ports: ['0.0.0.0:5432:5432']
     volumes: ['pgdata:/var/lib/postgresql/data']
     deploy: { replicas: '${DB_REPLICAS:-1}' }
   audit:
     <<: *service
     image: ${REGISTRY}/postgres
-    ports: ['5433:5432']
+    ports: ['0.0.0.0:5433:5432']
   queue:
     <<: *service
     image: ${REGISTRY}/rabbitmq
-    ports: ['5672:5672']
+    ports: ['0.0.0.0:5672:5672']
   notes:
     <<: *service
     image: ${REGISTRY}/sqlite

@@ -52,7 +52,7 @@ describe('shoal.ports.address', () => {
   test('a rollback restores the address', async () => {
     const rig = new ReleasesRig();
     await rig.deploy({ db: { ports: [port('127.0.0.1')] } });
-    await rig.deploy({ db: { ports: [port(undefined)] } });
+    await rig.deploy({ db: { ports: [port('0.0.0.0')] } });
     expect(setOf(rig, 'db')).toMatchObject({ ports: [{ addresses: [] }], addressedPorts: [] });
     await rig.rollBack();
     expect(setOf(rig, 'db')).toMatchObject({ ports: [], addressedPorts: [{ targetPort: 5432 }] });
@@ -63,8 +63,7 @@ describe('shoal.ports.address', () => {
     ['127.0.0.1:81:80/udp', 'publishes no such port'],
     ['127.0.0.1::80', 'publishes no such port'],
     ['localhost:81:80', 'must be ADDRESS'],
-    ['0.0.0.0:81:80', 'must be ADDRESS'],
-    ['[::]:81:80', 'must be ADDRESS'],
+    ['0.0.0.0:81:80,127.0.0.1:81:80', '0.0.0.0 alone'],
     ['[::ffff:0.0.0.0]:81:80', 'must be ADDRESS'],
   ])('%s is refused', (value, message) => {
     expect(() => new HomesRig().create('db', withLabel(value))).toThrow(message);

@@ -43,18 +43,6 @@ it('refuses new driver_opts for a volume that exists, also after the removal of 
   expect(await errors(using(':/b'))).toEqual(refusal);
 });
 
-it('warns when a loopback port opens on every address', async () => {
-  const rig = new ReleasesRig();
-  const port = { target: 5432, published: '5432', protocol: 'tcp' };
-  const ports = [{ ...port, host_ip: '127.0.0.1' }];
-  await rig.deploy({ db: { ports } });
-  expect(await warningsOf(rig.plan({ db: { ports: [port] } }))).toContain(
-    'port 5432 was open only on 127.0.0.1, and this change opens it on every address',
-  );
-  for (const db of [{}, { ports, image: 'db:2' }])
-    expect(await warningsOf(rig.plan({ db }))).not.toContain('every address');
-});
-
 const users = (id) => ({ authSecret: 'users', authSecretId: id });
 
 it.each([

@@ -21,6 +21,10 @@ import {
 import { latestRelease } from '../../../../manager/specs/stack.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { endpointSetOf } from '../../../../manager/agents/dispatcher/endpoint-set.ts';
+import { putMemory } from '../../../../manager/controlapi/stacks/staging.ts';
+import { newRouteSettings } from '../../../../proto/gen/specs.ts';
+import { proxyRoutes } from '../../../../worker/dataplane/http/proxy-routes.ts';
 
 const data = { type: 'volume', source: 'data', target: '/files' };
 const app = { volumes: [data] };
@@ -322,7 +326,60 @@ it('a refused copy gets no misleading advice or changes', async () => {
   expect(textOf((await rig.plan(services, staging())).Errors)).toContain('Publish another port');
   expect(
     textOf((await rig.plan(services, { volumes: { data: { name: 'shop_data' } } })).Warnings),
-  ).toContain('publishes port 5433');
+  ).toContain('port 5433 leads to PostgreSQL');
   const itself = { volumes: { data: { name: 'shop_data' } }, options: copying };
   expect((await rig.plan(services, itself)).Services[0].Action).toBe('unchanged');
+});
+
+const site = (name, published, image = 'app:1') => ({
+  app: {
+    ...app,
+    image,
+    ports: [{ target: 80, published, host_ip: '0.0.0.0' }],
+    'x-shoal': {
+      route: [
+        { host: `${name}.example`, port: 80 },
+        { host: `admin.${name}.example`, port: 81, allow: ['10.0.0.0/8'] },
+      ],
+    },
+  },
+});
+const visit = (rig) => {
+  const set = endpointSetOf(rig.view, rig.own('app').id, 1);
+  const served = proxyRoutes([set], newRouteSettings()).routes.filter((one) => !one.maintenance);
+  return [...served.flatMap(({ hosts }) => hosts), ...set.ports.map((one) => one.publishedPort)];
+};
+const [guardedOnly, everything] = [
+  ['admin.staging.example'],
+  ['staging.example', 'admin.staging.example', 8081],
+];
+
+it('serves only the guarded routes of a copy, until visitors are allowed', async () => {
+  const rig = await production(site('shop', '8080'));
+  const { Plan } = await rig.deploy(site('staging', '8081'), staging(copying));
+  expect(textOf(Plan.Warnings)).toContain(
+    'no unguarded routes or open ports until --allow visitors',
+  );
+  expect(visit(rig)).toEqual(guardedOnly);
+  const next = site('staging', '8081', 'app:2');
+  await rig.deploy(next, staging({ Allow: ['outbound', 'networks'] }));
+  await rig.finish(await rig.api.stacks.rollBack(rig.caller, 'staging', {}));
+  expect(visit(rig)).toEqual(guardedOnly);
+  await rig.deploy(next, staging({ Allow: ['visitors'] }));
+  expect(visit(rig)).toEqual(everything);
+  await rig.finish(await rig.api.stacks.rollBack(rig.caller, 'staging', {}));
+  expect(visit(rig)).toEqual(everything);
+});
+
+it('asks before it closes a copy of 0.7.0, and a failed release does not reopen it', async () => {
+  const rig = await production(site('shop', '8080'));
+  await rig.deploy(site('staging', '8081'), staging({ ...copying, Allow: ['visitors'] }));
+  const stack = rig.view.row(Table.stacks, 'staging');
+  rig.fixture.change({ ops: [putMemory(stack, { copy: { ...stack.memory.copy, allowed: [] } })] });
+  expect(visit(rig)).toEqual(everything);
+  const next = site('staging', '8081', 'app:crash');
+  await expect(rig.deploy(next, staging())).rejects.toThrow('--accept close-copy');
+  expect((await rig.plan(next, staging({ Allow: ['visitors'] }))).Questions).toEqual([]);
+  expect((await rig.deploy(next, staging({ Answers: ['close-copy'] }))).State).toBe('rolled-back');
+  expect(visit(rig)).toEqual(guardedOnly);
 });

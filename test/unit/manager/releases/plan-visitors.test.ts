@@ -30,25 +30,3 @@ test("a site's update warns about requests through a node that is down", async (
   expect((await rig.plan(site('web:2'))).Warnings).toEqual([{ Message }]);
   expect((await rig.plan(site('web:1'))).Warnings).toEqual([]);
 });
-
-test('a database on every address is a warning and a risk, until that is accepted', async () => {
-  const rig = new ReleasesRig();
-  const db = (host_ip, published = '5433') => ({
-    db: { image: 'postgres:17', ports: [{ target: 5432, published, host_ip }] },
-  });
-  const warned = async (services) =>
-    (await rig.plan(services)).Warnings.filter(({ Message }) => Message.includes('firewall'));
-  const risks = async () =>
-    (await rig.api.risks.list(rig.caller.context)).filter(
-      ({ Kind }) => Kind === 'database-exposed',
-    );
-  await rig.deploy({ ...db('127.0.0.1'), ...site('web:1') });
-  expect([await warned(db('127.0.0.1')), await risks()]).toEqual([[], []]);
-  expect(await warned(db('0.0.0.0'))).toMatchObject([{ Service: 'db' }]);
-  await rig.deploy(db(''));
-  const [{ ID, Remedy }] = await risks();
-  expect(Remedy).toContain('publish 127.0.0.1:5433:5432 for service db');
-  await rig.api.risks.accept(rig.caller.context, [ID]);
-  expect(await warned(db(''))).toEqual([]);
-  expect(await warned(db('', '5434'))).toHaveLength(1);
-});

@@ -387,11 +387,11 @@ describe('forward auth', () => {
     expect((await rig.deploy(site({ forward_auth: 'sso_login:4180' }))).State).toMatch(state);
   });
 
-  test('the plan warns of its removal, and of a published port', async () => {
+  test('the plan warns of its removal, and closes a published port', async () => {
     const rig = new Rig();
     const ports = [{ target: 80, published: '8080' }];
     const { Plan } = await rig.deploy({ ...site(asking, { ports }), login: {} });
-    expect(texts(Plan.Warnings)).toContain('forward-auth guards only the route');
+    expect(texts(Plan.Warnings)).toContain("port 8080 goes around the route's guards");
     expect(texts((await rig.plan({ ...site({}), login: {} })).Warnings)).toContain(
       'this removes the login from a.test',
     );
