@@ -6,13 +6,13 @@ import { patience, type Cluster } from '../lib/project-cluster.ts';
 const [database, site, ofHost] = [5460, 8460, 8461];
 const on = (node: string) => ({ placement: { constraints: [`node.hostname==${node}`] } });
 
-/** `${AT}` precedes the database's port, and `${ALLOW}` guards the site. */
-async function writeVault(cluster: Cluster): Promise<void> {
+/** @param address precedes the database's port */
+async function writeVault(cluster: Cluster, address = ''): Promise<void> {
   const image = `${cluster.registry}/sqlite`;
   const services = {
     db: {
       image: `${cluster.registry}/postgres`,
-      ports: [`\${AT:-}${database}:5432`],
+      ports: [`${address}${database}:5432`],
       deploy: on('n2'),
     },
     web: {
@@ -31,7 +31,7 @@ async function writeVault(cluster: Cluster): Promise<void> {
       deploy: on('n1'),
     },
   };
-  await mkdir(cluster.path('vault'));
+  await mkdir(cluster.path('vault'), { recursive: true });
   await writeFile(cluster.path('vault/compose.yaml'), JSON.stringify({ services }));
 }
 
@@ -63,9 +63,11 @@ export function portSteps(cluster: Cluster): void {
   });
 
   test('an open port closes after a question, and neither a rollback nor Docker reopens it', async () => {
-    await must('AT=0.0.0.0: shoal deploy --yes');
+    await writeVault(cluster, '0.0.0.0:');
+    await must('shoal deploy --yes');
     await expect.poll(fromOutside, patience).toBe(onNodes(database).join('\n'));
-    expect(await must('shoal deploy --yes || true')).toContain('--accept close/db');
+    await writeVault(cluster);
+    expect(await cluster.refusal('shoal deploy --yes', 'vault')).toContain('--accept close/db');
     await must('shoal deploy --accept close/db');
     expect(await fromOutside()).toBe('');
     expect(await must('shoal stack rollback --yes vault')).toContain('stays open only on loopback');
