@@ -43,6 +43,19 @@ async function writeStore(cluster: Cluster, targets: readonly string[]): Promise
   );
 }
 
+/** Even after an update through Docker's API, the copy serves only on loopback. */
+async function expectClosed(cluster: Cluster): Promise<void> {
+  await cluster.must('docker service update -q --force staging_web');
+  for (const { address: one } of cluster.bed.hosts) {
+    expect(await cluster.must(cluster.outside(`curl -sm 5 -H Host:staging.test ${one}`))).toContain(
+      'closed until it is deployed with --allow visitors',
+    );
+    for (const port of [5451, 8091])
+      expect(await cluster.must(cluster.outside(`curl -sm 5 ${one}:${port} || echo $?`))).toBe('7');
+  }
+  expect(await cluster.bed.host(1).curl('http://127.0.0.1:8091/2026/a.png')).toContain('picture');
+}
+
 export function copySteps(cluster: Cluster): void {
   const must = (line: string) => cluster.must(`exec 2>&1; export N=1; ${line}`, 'store');
   const addresses = () => cluster.bed.hosts.map(({ address }) => address);
@@ -63,15 +76,7 @@ export function copySteps(cluster: Cluster): void {
     const command = 'shoal deploy staging --data-from store';
     expect(await cluster.refusal(`N=0 ${command}`, 'store')).toContain('would share port 5450');
     console.log(await must(command));
-    await must('docker service update -q --force staging_web');
-    for (const one of addresses()) {
-      expect(await must(cluster.outside(`curl -sm 5 -H Host:staging.test ${one}`))).toContain(
-        'closed until it is deployed with --allow visitors',
-      );
-      for (const port of [5451, 8091])
-        expect(await must(cluster.outside(`curl -sm 5 ${one}:${port} || echo $?`))).toBe('7');
-    }
-    expect(await cluster.bed.host(1).curl('http://127.0.0.1:8091/2026/a.png')).toContain('picture');
+    await expectClosed(cluster);
     await must('shoal deploy staging --allow visitors');
     await expect.poll(() => sql(5451, 'select id from inserted'), patience).toBe(rows);
     await sql(5451, 'drop table inserted');

@@ -14,8 +14,6 @@ import {
 import { admit } from '../../../lib/manager/admission.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
-const warningsOf = async (plan) => (await plan).Warnings.map(({ Message }) => Message).join('\n');
-
 it('refuses new driver_opts for a volume that exists, also after the removal of its stack', async () => {
   const rig = new ReleasesRig();
   const db = { volumes: [{ type: 'volume', source: 'data', target: '/data' }] };

@@ -30,7 +30,7 @@ const reach = (rig) =>
 const closed = '127.0.0.1+containers';
 
 /** Updates the service through Docker's API, and returns the warnings. An undefined `address` removes the label. */
-function update(rig, address, edit = (_) => ({})) {
+function update(rig, address, edit = (_spec) => ({})) {
   const { id, current } = rig.named('app');
   const labels = new Map(current.spec.labels).set(label, address);
   if (address === undefined) labels.delete(label);
