@@ -299,6 +299,8 @@ export const featureLevel = {
   privatePorts: 8,
   /** A database whose new version fails before it has had a client returns to its old one. */
   databaseReturns: 8,
+  /** A backup of the cluster records the number of its API tokens. */
+  revocationBackups: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

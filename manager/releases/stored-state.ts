@@ -25,7 +25,7 @@ const tablesWithSpecs = [
 /** Undefined while a manager could not store it. */
 export function stateMark(view: StoreView): StateMark | undefined {
   if (!hasFeature(view, 'clusterRestores')) return undefined;
-  return { revision: view.revision, objects: versionsOf(view).length };
+  return { revision: view.revision, objects: versionsOf(view).length, tokens: tokenCount(view) };
 }
 
 /** True if the cluster is backed up beside its schedule too. */
@@ -36,7 +36,7 @@ export function followsChanges(view: StoreView): boolean {
   );
 }
 
-/** True if the repository was set, encryption was switched, a variable was stored, a release has ended or a volume was backed up, and the stored state differs from the present one. */
+/** True if the repository was set, encryption was switched, a credential has changed, a variable was stored, a release has ended or a volume was backed up, and the stored state differs from the present one. */
 export function isStateBehind(view: StoreView): boolean {
   const repository = backupRepository(view);
   if (repository === undefined || !followsChanges(view)) return false;
@@ -44,6 +44,10 @@ export function isStateBehind(view: StoreView): boolean {
   if (mark === undefined || repository.specVersion > mark.revision) return true;
   const isLater = (version: number): boolean => version > mark.revision;
   if (isLater(meshVersion(view))) return true;
+  // An earlier backup would revive a revoked token or a rotated key. A revocation lowers the count, unless a token is new.
+  if (tokenCount(view) !== mark.tokens) return true;
+  if (view.rows(Table.apiTokens).some((row) => isLater(row.specVersion))) return true;
+  if (view.rows(Table.authorities).some((row) => isLater(row.lifecycleVersion))) return true;
   const hasOccasion =
     view.rows(Table.variableSets).some((row) => isLater(row.specVersion)) ||
     view.rows(Table.imagePins).some((row) => isLater(row.specVersion) && row.spec.digest !== '') ||
@@ -54,6 +58,10 @@ export function isStateBehind(view: StoreView): boolean {
   if (!hasOccasion) return false;
   const versions = versionsOf(view);
   return versions.length !== mark.objects || versions.some(isLater);
+}
+
+function tokenCount(view: StoreView): number {
+  return hasFeature(view, 'revocationBackups') ? view.rows(Table.apiTokens).length : 0;
 }
 
 /** Rises when a switch of encryption ends. An earlier backup would restore a cluster that sends in clear. */

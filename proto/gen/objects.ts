@@ -5893,6 +5893,8 @@ export interface StateMark {
   readonly revision: number;
   /** Their number, which shows a removal. */
   readonly objects: number;
+  /** The number of API tokens, which shows a revocation. Since level 8. */
+  readonly tokens: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5902,6 +5904,7 @@ export function newStateMark(fields: Partial<StateMark> = {}): StateMark {
   const value: StateMark = {
     revision: fields.revision ?? 0,
     objects: fields.objects ?? 0,
+    tokens: fields.tokens ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -5921,15 +5924,17 @@ export function decodeStateMark(bytes: Uint8Array): StateMark {
 export function writeStateMark(writer: Writer, value: StateMark): void {
   if (value.revision !== 0) writer.uint64(8, value.revision, 'StateMark.revision');
   if (value.objects !== 0) writer.uint32(16, value.objects, 'StateMark.objects');
+  if (value.tokens !== 0) writer.uint32(24, value.tokens, 'StateMark.tokens');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stateMarkFields: readonly number[] = [1, 2];
+const stateMarkFields: readonly number[] = [1, 2, 3];
 
 export function readStateMark(reader: Reader): StateMark {
   const value: Draft<StateMark> = {
     revision: 0,
     objects: 0,
+    tokens: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5940,6 +5945,9 @@ export function readStateMark(reader: Reader): StateMark {
         break;
       case 16:
         value.objects = reader.uint32('objects');
+        break;
+      case 24:
+        value.tokens = reader.uint32('tokens');
         break;
       default:
         unknown = reader.skip(tag, stateMarkFields, unknown);

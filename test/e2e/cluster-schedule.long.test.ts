@@ -1,4 +1,4 @@
-/** Three real hosts: the scheduled backup of a swarm and of its pushed image is restored with the commands of the manual. */
+/** Real hosts: the backups that a cluster with a schedule takes by itself are restored with the commands of the manual. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -54,4 +54,38 @@ test('restic alone gets back the swarm and its pushed image', { timeout: 240_000
   expect(await shoal(fresh, 'service ls')).toMatch(/web .*app:1/);
   restic('images', `dump --tag image=app:1 latest ${file} > image.tar`);
   expect(await fresh.mustDocker('load', '-i', join(location, 'image.tar'))).toContain(imageId);
+});
+
+test('a restore revives no revoked token', { timeout: 240_000 }, async () => {
+  await using bed = await Testbed.start({ hosts: 2 });
+  const [old, fresh] = bed.hosts;
+  const location = join(fresh.node.directory, 'backups');
+  const password = join(fresh.node.directory, 'password');
+  mkdirSync(location);
+  writeFileSync(password, 'a long master password\n');
+  const isBehind = async (): Promise<boolean> =>
+    JSON.parse((await old.api('GET', '/shoal/backup/cluster')).text).StateBehind;
+  const backedUp = () => expect.poll(isBehind, { timeout: 60_000, interval: 500 }).toBe(false);
+
+  await shoal(old, `init --advertise-addr ${old.address}`);
+  for (const name of ['kept', 'leaked']) await shoal(old, `token create --role admin ${name}`);
+  await shoal(
+    old,
+    `volume repository set ${location} --password-file ${password} --schedule @daily`,
+  );
+  await backedUp();
+  await shoal(old, 'token rm leaked');
+  await backedUp();
+  const joinToken = await shoal(old, 'join-token --rotate -q worker');
+  await backedUp();
+  await old.powerOff();
+
+  await shoal(
+    fresh,
+    `restore --from ${location} --password-file ${password} --advertise-addr ${fresh.address} --yes`,
+  );
+  const tokens = await shoal(fresh, 'token ls');
+  expect(tokens).toContain('kept');
+  expect(tokens).not.toContain('leaked');
+  expect(await shoal(fresh, 'join-token -q worker')).toBe(joinToken);
 });

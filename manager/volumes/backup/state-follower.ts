@@ -15,6 +15,8 @@ const gapMs = 15_000;
 const incompleteRetryMs = 3_600_000;
 
 const watched: readonly Table[] = [
+  Table.apiTokens,
+  Table.authorities,
   Table.backupRepositories,
   Table.clusters,
   Table.stacks,

@@ -1,7 +1,15 @@
 import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { createOp } from '../../../../../manager/store/ops.ts';
-import { newStack, newStackReleases } from '../../../../../proto/gen/objects.ts';
+import { createOp, deleteOp, homeOf, putOp } from '../../../../../manager/store/ops.ts';
+import {
+  newApiToken,
+  newAuthority,
+  newAuthorityKeys,
+  newStack,
+  newStackReleases,
+  Table,
+} from '../../../../../proto/gen/objects.ts';
+import { newApiTokenSpec } from '../../../../../proto/gen/specs.ts';
 import { BackupsRig, operator } from '../../../../lib/manager/backups-rig.ts';
 
 async function statesIn(rig, durationMs = 30_000) {
@@ -50,6 +58,35 @@ test('a removal counts as a change', async () => {
   await rig.api.removeService(operator, 'db');
   await rig.pass();
   expect((await rig.backUp()).StateBehind).toBe(true);
+});
+
+const token = (id) => {
+  const spec = newApiTokenSpec({ name: id, role: 'admin', digest: id });
+  return createOp({ kind: 'apiToken', value: newApiToken({ id, spec }) });
+};
+
+test('a revoked token starts a backup, also under the next leader and if another replaces it', async () => {
+  const rig = await setUp();
+  rig.fixture.change({ ops: [token('a'), token('b')] });
+  await statesIn(rig);
+  await rig.api.tokens.remove(operator, 'a');
+  expect(await statesIn(rig)).toBe(1);
+  await rig.resign();
+  rig.fixture.change({ ops: [deleteOp(Table.apiTokens, 'b'), token('c')] });
+  await rig.changeLeader();
+  expect(await statesIn(rig)).toBe(1);
+  expect(await statesIn(rig)).toBe(0);
+});
+
+test('a rotated join token starts a backup', async () => {
+  const rig = await setUp();
+  const authority = newAuthority({ id: rig.view.clusterId(), keys: newAuthorityKeys() });
+  rig.fixture.change({ ops: [createOp({ kind: 'authority', value: authority })] });
+  await statesIn(rig);
+  const value = newAuthorityKeys({ workerJoinToken: 'new' });
+  const home = { ...homeOf.authorityKeys, key: rig.view.clusterId() };
+  rig.fixture.change({ ops: [putOp(home, { kind: 'authorityKeys', value })] });
+  expect(await statesIn(rig)).toBe(1);
 });
 
 test('without a schedule, only a request stores the state', async () => {
