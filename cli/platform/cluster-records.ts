@@ -17,6 +17,7 @@ export function readRecords(): Map<string, ClusterRecord> {
     const read = (id: string): ClusterRecord => ({
       context: textAt(content, id, 'context'),
       destinations: new Map(sortedPairs(at(content, id, 'destinations'))),
+      isUnfinished: at(content, id, 'isUnfinished') === true,
     });
     return new Map(Object.keys(content ?? {}).map((id) => [id, read(id)]));
   } catch (error) {
@@ -28,8 +29,15 @@ export function readRecords(): Map<string, ClusterRecord> {
 export function writeRecord(clusterId: string, record: ClusterRecord): Promise<void> {
   return withSettingsLock(async () => {
     const entries = [...readRecords().set(clusterId, record)].map(
-      ([id, { context, destinations }]) =>
-        [id, { context, destinations: Object.fromEntries(destinations) }] as const,
+      ([id, { context, destinations, isUnfinished }]) =>
+        [
+          id,
+          {
+            context,
+            destinations: Object.fromEntries(destinations),
+            isUnfinished: isUnfinished || undefined,
+          },
+        ] as const,
     );
     const text = JSON.stringify(Object.fromEntries(entries), undefined, 2);
     await writePrivateFiles(contextsDirectory(), { [recordsFile]: `${text}\n` });

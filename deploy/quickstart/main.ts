@@ -70,6 +70,8 @@ async function ensureSwarm(settings: Settings): Promise<void> {
     if (state === 'inactive') {
       await shoal(settings, [
         'init',
+        // The demo has one node, so no traffic passes between nodes.
+        '--no-encrypt',
         '--advertise-addr',
         advertiseAddress(),
         ...(await listenFlags()),

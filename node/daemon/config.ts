@@ -50,6 +50,8 @@ export interface DaemonConfig {
    * not given.
    */
   readonly defaultAdvertise: string;
+  /** `--default-encryption`: used by an init that does not say whether to encrypt. */
+  readonly defaultEncryption: 'auto' | 'off';
   /** `--managers`: manager addresses (host:port) to try besides the ones that the node knows. */
   readonly managersAt: readonly string[];
   /** Absolute path of the program that claims a provider's floating IP for this node. */
@@ -136,6 +138,12 @@ const options = {
     value: 'ADDR[:PORT]',
     fallback: '',
     help: 'Address or interface to advertise when an init, join or restore names none',
+  },
+  '--default-encryption': {
+    variable: 'SHOAL_DEFAULT_ENCRYPTION',
+    value: 'auto|off',
+    fallback: 'auto',
+    help: 'With "auto", an init on a public address encrypts the traffic between nodes, or fails',
   },
   '--managers': {
     variable: 'SHOAL_MANAGERS',
@@ -244,6 +252,7 @@ export function parseDaemonConfig(
     hostname: parseHostname(give('--hostname'), defaultHostname),
     advertise: parseAdvertise(give('--advertise-addr')),
     defaultAdvertise: parseAdvertise(give('--default-advertise-addr')),
+    defaultEncryption: parseEncryption(give('--default-encryption')),
     managersAt: parseManagers(give('--managers')),
     addressProgram: parseProgram(give('--address-program')),
     metricsAddr: parseAddress(give('--metrics-addr')),
@@ -376,6 +385,11 @@ function parseAdvertise({ text, name }: Given): string {
     name,
     `${name} "${text}" is not a valid advertise address; give an IP address or an interface, and a port below 65535 if it is not 2377, such as 10.0.0.1 or eth0`,
   );
+}
+
+function parseEncryption({ text, name }: Given): DaemonConfig['defaultEncryption'] {
+  if (text === 'auto' || text === 'off') return text;
+  throw refusal(name, `${name} "${text}" is not valid; give auto or off`);
 }
 
 function parseManagers({ text, name }: Given): readonly string[] {

@@ -1,6 +1,7 @@
 import type { Commands } from '../../common/ports/commands.ts';
 import { lastingRefusal } from '../../common/pure/errors.ts';
 import { parseIpv6 } from '../../common/pure/ipv6.ts';
+import { isPublicAddress } from '../../common/pure/public-address.ts';
 import { errorOf } from '../../common/run/failures.ts';
 import { WireGuardDevices } from '../../worker/network/encryption/wireguard-devices.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';
@@ -18,12 +19,20 @@ export async function probeEncryption(
   return await probeOverlay(commands, signal);
 }
 
-/** @throws ShoalError `failedPrecondition` if this host cannot be the first node of an encrypted swarm */
-export async function requireEncryption(
+/**
+ * Whether a new swarm encrypts: as `wanted` says, or else if the data path address `address` is public.
+ * @throws ShoalError `failedPrecondition` if it should, and this host cannot
+ */
+export async function chooseEncryption(
   commands: Commands,
-  address: string,
+  { address, wanted }: { readonly address: string; readonly wanted: boolean | undefined },
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
+  if (!(wanted ?? isPublicAddress(address))) return false;
   const error = await probeEncryption(commands, address, signal);
-  if (error !== '') throw lastingRefusal(`this node cannot run an encrypted swarm: ${error}`);
+  if (error === '') return true;
+  if (wanted) throw lastingRefusal(`this node cannot run an encrypted swarm: ${error}`);
+  throw lastingRefusal(
+    `${address} is a public address, and this node cannot encrypt the traffic between nodes: ${error}. To send that traffic in clear, run "shoal init --no-encrypt", or start the daemon with SHOAL_DEFAULT_ENCRYPTION=off`,
+  );
 }

@@ -92,7 +92,6 @@ export async function planInit(
       nodeAddress: advertise.host,
       availability: request.availability,
       spec: request.spec,
-      encryptedAtMs: request.encrypt === true ? Math.floor(wallMs) : undefined,
       foundation: { ...foundation, keys: { ...foundation.keys, unlockKey } },
       addressPools: request.addressPools.length > 0 ? request.addressPools : defaultPools,
       subnetSize: request.subnetSize === 0 ? defaultSubnetSize : request.subnetSize,

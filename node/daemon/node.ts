@@ -30,8 +30,15 @@ import type { Identity, OwnMachine } from '../roles/identity.ts';
 import { LockedWorker } from '../roles/locked-worker.ts';
 import { hasSegments } from '../roles/role-tracker.ts';
 import { Roles } from '../roles/roles.ts';
-import { bindAddress, readHostPort, withAdvertise, withDefaultAdvertise } from './addresses.ts';
-import { probeEncryption, requireEncryption } from './encryption-check.ts';
+import {
+  addressOf,
+  bindAddress,
+  readHostPort,
+  withAdvertise,
+  withDefaultAdvertise,
+} from './addresses.ts';
+import type { DaemonConfig } from './config.ts';
+import { chooseEncryption, probeEncryption } from './encryption-check.ts';
 import { isHostShuttingDown } from './host-shutdown.ts';
 import { enrol, planJoin } from './joining.ts';
 import { leaveRefusal } from './leaving.ts';
@@ -65,6 +72,7 @@ export interface NodeParts extends Omit<
 > {
   /** `--default-advertise-addr` of the daemon; empty when it was not given. */
   readonly defaultAdvertise: string;
+  readonly defaultEncryption: DaemonConfig['defaultEncryption'];
   /** Reports a fatal error: the process must exit. */
   readonly failed: (error: unknown) => void;
 }
@@ -236,15 +244,18 @@ export class Node implements NodeControl, AsyncDisposable {
     await checkBesideSwarm(this.#parts, { listen, cluster: plan.bootstrap }, context.signal);
     await requireManagerPorts(listen);
     const dataPath = request.dataPathAddress || plan.bootstrap.nodeAddress;
-    if (request.encrypt === true)
-      await requireEncryption(this.#parts.commands, dataPath, context.signal);
+    const { commands, clock, interfaces, defaultEncryption } = this.#parts;
+    const address = addressOf(dataPath, interfaces()) ?? dataPath;
+    const wanted = request.encrypt ?? (defaultEncryption === 'off' ? false : undefined);
+    const encrypts = await chooseEncryption(commands, { address, wanted }, context.signal);
+    const encryptedAtMs = encrypts ? Math.floor(clock.wallMs()) : undefined;
     this.#step({ kind: 'initRequested' });
     try {
       await this.#clearWaste();
       const identity = new PersistedIdentity(this.#identityFile, plan.identity, false);
       this.#identity = identity;
       await this.#unfinished.set();
-      await this.#begin(identity, plan.bootstrap);
+      await this.#begin(identity, { ...plan.bootstrap, encryptedAtMs });
       // Saving the identity commits the init. After an earlier crash the node is inactive, and the
       // next start deletes the leftovers.
       await identity.save();

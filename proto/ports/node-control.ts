@@ -27,8 +27,8 @@ export interface InitRequest {
   readonly dataPathAddress: string;
   readonly dataPathPort: number;
   readonly forceNewCluster: boolean;
-  /** All traffic between nodes is encrypted from the start. */
-  readonly encrypt?: boolean;
+  /** All traffic between nodes is encrypted from the start. If undefined, the node's address decides. */
+  readonly encrypt?: boolean | undefined;
   readonly availability: NodeAvailability;
   readonly addressPools: readonly string[];
   readonly subnetSize: number;

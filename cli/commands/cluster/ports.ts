@@ -16,6 +16,8 @@ export interface ClusterRecord {
   readonly context: string;
   /** The ssh destination of each node, by node id. */
   readonly destinations: ReadonlyMap<string, string>;
+  /** True from the start of a new cluster until a run has rotated its join tokens. */
+  readonly isUnfinished?: boolean | undefined;
 }
 
 /** The user's records and contexts. Every method throws a `CliError` if a file cannot be read or written. */

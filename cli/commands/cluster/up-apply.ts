@@ -34,6 +34,8 @@ interface Decisions {
   readonly survey: Survey;
   readonly plan: Plan;
   readonly saved: ContextPlan;
+  /** True for a new cluster, whose join tokens are rotated once its hosts have joined. */
+  readonly isNew?: boolean;
 }
 
 export class ClusterBuilder {
@@ -73,7 +75,8 @@ export class ClusterBuilder {
   }
 
   /** Saves the context and the record, joins the hosts that are not members yet, and waits for their tunnels. */
-  async complete(cluster: RunningCluster, { survey, plan, saved }: Decisions): Promise<void> {
+  async complete(cluster: RunningCluster, decisions: Decisions): Promise<void> {
+    const { survey, plan, saved } = decisions;
     const fresh = plan.hosts.filter(({ isNew }) => isNew);
     if (saved.host !== undefined) {
       const isCurrent = await this.#ports.settings.addContext(
@@ -87,13 +90,17 @@ export class ClusterBuilder {
       this.#context.err(`Saved the context "${saved.name}"; ${use}.\n`);
     }
     const destinations = new Map(survey.record?.destinations);
-    const record = async (): Promise<void> => {
+    const record = async (isUnfinished = decisions.isNew): Promise<void> => {
       const { results } = await onEach(plan.hosts, async (host) => {
         const { nodeId } = host.host.info ?? (await this.#info(host));
         return [nodeId, host.destination] as const;
       });
       for (const [id, destination] of results) if (id !== '') destinations.set(id, destination);
-      await this.#ports.settings.saveRecord(cluster.id, { context: saved.name, destinations });
+      await this.#ports.settings.saveRecord(cluster.id, {
+        context: saved.name,
+        destinations,
+        isUnfinished,
+      });
     };
     // The first record lets a run after an interruption recognise the cluster.
     await record();
@@ -108,6 +115,14 @@ export class ClusterBuilder {
       );
     } finally {
       if (fresh.length > 0 && !this.#signal.aborted) await record();
+    }
+    if (decisions.isNew) {
+      await this.#updateSwarm(
+        cluster,
+        {},
+        { rotateWorkerToken: 'true', rotateManagerToken: 'true' },
+      );
+      await record(false);
     }
     await this.#switchApi(cluster, plan);
     if (!(plan.isEncrypted ?? (await isClusterEncrypted(cluster.api, this.#signal)))) return;
@@ -153,14 +168,22 @@ export class ClusterBuilder {
     if (failures.length > 0) stop([...failures, joinHint]);
   }
 
+  async #updateSwarm(
+    { api }: RunningCluster,
+    labels: Readonly<Record<string, string>>,
+    rotations: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
+    const { Spec, Version } = (await getDocker(api, '/swarm', this.#signal)) ?? {};
+    const body = { ...Spec, Labels: { ...Spec?.Labels, ...labels } };
+    const query = { ...rotations, version: String(Version?.Index) };
+    await api.call({ method: 'POST', path: '/swarm/update', query, body }, this.#signal);
+  }
+
   /** Sets the cluster's label, which every manager follows without a restart. */
-  async #switchApi({ api, hasApi }: RunningCluster, plan: Plan): Promise<void> {
-    if (plan.api === !hasApi) {
-      const { Spec, Version } = (await getDocker(api, '/swarm', this.#signal)) ?? {};
-      const body = { ...Spec, Labels: { ...Spec?.Labels, [apiLabel]: plan.api ? 'on' : 'off' } };
-      const query = { version: String(Version?.Index) };
-      await api.call({ method: 'POST', path: '/swarm/update', query, body }, this.#signal);
-    }
+  async #switchApi(cluster: RunningCluster, plan: Plan): Promise<void> {
+    const { hasApi } = cluster;
+    if (plan.api === !hasApi)
+      await this.#updateSwarm(cluster, { [apiLabel]: plan.api ? 'on' : 'off' });
     // The request above may have used that port.
     await this.#onAll(plan.hosts, async (host) => {
       for (const line of host.apiClosingCommands)

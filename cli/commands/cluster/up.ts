@@ -98,7 +98,8 @@ async function setUp(
   const builder = new ClusterBuilder(context, ports, signal);
   await builder.prepare(plan.hosts);
   const cluster = survey.cluster ?? (await builder.create(plan.hosts, clusterName));
-  await builder.complete(cluster, { survey, plan, saved });
+  const isNew = survey.cluster === undefined || survey.record?.isUnfinished === true;
+  await builder.complete(cluster, { survey, plan, saved, isNew });
   await checkCluster(context, { cluster, plan }, signal);
 }
 

@@ -3,6 +3,7 @@ import { CliError, type CommandContext, decoded, onOwnNode } from '../context.ts
 import { awaitEncryption, requireEncryptingDaemon } from '../encryption/encryption.ts';
 import { parseCertExpiry, parseCount } from '../service/spec/quantities.ts';
 import { given } from '../service/spec/template.ts';
+import { isClusterEncrypted } from '../cluster/up-encryption.ts';
 import { runUnlockKey } from './unlock.ts';
 import { checkClusterName, isClusterName } from '../../../common/pure/cluster-name.ts';
 import { getDocker } from '../resources.ts';
@@ -40,7 +41,9 @@ export async function runInit(
   const id = typeof nodeId === 'string' ? nodeId : '';
   context.out(`Swarm initialized: current node (${id}) is now a manager.\n`);
   if (flags.autolock === true) await runUnlockKey(context, {}, signal);
-  if (flags.encrypt === true) await awaitEncryption(context, { wanted: true, quiet: true }, signal);
+  const mayEncrypt = flags.encrypt === undefined && flags.forceNewCluster !== true;
+  if (flags.encrypt === true || (mayEncrypt && (await isClusterEncrypted(context.api, signal))))
+    await awaitEncryption(context, { wanted: true, quiet: true }, signal);
 }
 
 /** The name of `--name`, else that of the context, else the host name. */

@@ -80,7 +80,11 @@ function addInit(program: Command, run: RunBody): void {
         'none',
       ]),
     )
-    .option('--encrypt', 'encrypt all traffic between nodes; every node needs WireGuard')
+    .option(
+      '--encrypt',
+      'encrypt traffic between nodes with WireGuard (default on a public address)',
+    )
+    .option('--no-encrypt', 'send traffic between nodes in clear, even on a public address')
     .option('--autolock', 'encrypt the keys of managers: a restarted manager needs the unlock key')
     .option('--force-new-cluster', 'recover from a lost quorum, with this node as the only manager')
     .addOption(availabilityOption())

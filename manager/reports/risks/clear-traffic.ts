@@ -1,6 +1,6 @@
-import { AddressRanges } from '../../../common/pure/address-ranges.ts';
 import { wireGuardPort } from '../../../common/pure/data-plane.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { isPublicAddress } from '../../../common/pure/public-address.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { dataPathPortOf, meshOf, sendsEncrypted } from '../../specs/mesh.ts';
 import { addressOf } from '../../specs/paths.ts';
@@ -9,22 +9,12 @@ import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 
-/** Private, shared (RFC 6598), loopback and link-local addresses. */
-const local = new AddressRanges([
-  '10.0.0.0/8',
-  '172.16.0.0/12',
-  '192.168.0.0/16',
-  '100.64.0.0/10',
-  '127.0.0.0/8',
-  '169.254.0.0/16',
-]);
-
 /** Nodes that exchange their tasks' traffic in clear, over a public address. */
 export function clearTrafficRisks({ view }: RiskSources): readonly RiskFinding[] {
   if (sendsEncrypted(view) && meshOf(view).wanted) return [];
   const peers = view.nodes().filter((node) => parseIpv4(addressOf(node)) !== undefined);
   const exposed = peers
-    .filter((node) => !local.has(addressOf(node)))
+    .filter((node) => isPublicAddress(addressOf(node)))
     .map((node) => `${nodeName(node)} (${addressOf(node)})`)
     .toSorted(compareText);
   if (peers.length < 2 || exposed.length === 0) return [];

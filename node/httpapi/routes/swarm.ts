@@ -103,7 +103,7 @@ function readInitRequest(body: JsonValue): InitRequest {
     dataPathAddress: fields.text('DataPathAddr'),
     dataPathPort: fields.count32('DataPathPort'),
     forceNewCluster: fields.flag('ForceNewCluster'),
-    encrypt: fields.flag('Encrypt'),
+    encrypt: fields.optionalFlag('Encrypt'),
     availability: availability(fields),
     addressPools: fields.texts('DefaultAddrPool'),
     subnetSize: fields.count32('SubnetSize'),

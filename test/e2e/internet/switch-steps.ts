@@ -37,6 +37,8 @@ export function switchSteps(cluster: Cluster): void {
     await worker.mustDocker('swarm', 'leave', '--force');
   });
 
+  publicInitStep(() => worker);
+
   test('a closed port fails the switch by name', async () => {
     const rule = 'INPUT -p udp --dport 4790 -j DROP';
     await sh(cluster.bed.host(3), `iptables -I ${rule}`);
@@ -75,4 +77,33 @@ export function switchSteps(cluster: Cluster): void {
     await worker.mustDocker('swarm', 'leave');
     expect(await join()).toContain('this node runs an older release of Shoal: upgrade it');
   });
+}
+
+function publicInitStep(host: () => Host): void {
+  test('init on a public address encrypts, or refuses and names the settings that go on', async () => {
+    const worker = host();
+    const init = ['init', '--advertise-addr', '203.0.113.9'];
+    const leaveAs = async (state: string): Promise<void> => {
+      expect(JSON.parse((await worker.api('GET', '/shoal/encryption')).text).State).toBe(state);
+      await worker.mustDocker('swarm', 'leave', '--force');
+    };
+    await sh(worker, 'ip address add 203.0.113.9/32 dev eth0');
+    expect((await worker.shoal(...init)).stdout).toContain('is encrypted');
+    await leaveAs('on');
+    await worker.mustDocker('swarm', ...init);
+    await leaveAs('on');
+
+    await sh(worker, 'mount --bind /dev/null /usr/bin/wg');
+    for (const refused of [await worker.shoal(...init), await worker.docker('swarm', ...init)])
+      expect(refused.stderr).toMatch(/public address.*--no-encrypt.*SHOAL_DEFAULT_ENCRYPTION=off/);
+    await worker.mustDocker('swarm', ...init, '--data-path-addr', 'eth0');
+    await leaveAs('off');
+    expect((await worker.shoal(...init, '--no-encrypt')).code).toBe(0);
+    await leaveAs('off');
+    await worker.stop();
+    await worker.startDaemon({ '--default-encryption': 'off' });
+    await worker.mustDocker('swarm', ...init);
+    await leaveAs('off');
+    await sh(worker, 'umount /usr/bin/wg; ip address del 203.0.113.9/32 dev eth0');
+  }, 120_000);
 }

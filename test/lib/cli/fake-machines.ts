@@ -20,6 +20,8 @@ export class FakeMachines {
   /** What a host prints in place of a fresh machine's facts. */
   readonly facts: Record<string, Record<string, string>> = {};
   readonly contexts = new Map<string, string>();
+  /** The number of nodes at each rotation of both join tokens. */
+  readonly rotations: number[] = [];
   readonly records = new Map<string, ClusterRecord>();
   readonly clusters: FakeCluster[] = [];
   /** Each change, as `HOST STEP`. */
@@ -170,7 +172,7 @@ export class FakeMachines {
     return { TakenAt: '', StartedAt: '', Ended: nodes.length > restore.Nodes, Steps: [] };
   }
 
-  #call(host: string, { path, body }: ApiRequest): unknown {
+  #call(host: string, { path, query, body }: ApiRequest): unknown {
     this.#reach(host);
     const own = this.facts[host];
     if (path.startsWith('/shoal/restore')) return this.#restore(host, path.split('/')[3], body);
@@ -197,6 +199,8 @@ export class FakeMachines {
     if (path === '/info') return { ServerVersion: '26.1', Swarm };
     if (self?.role !== 'manager') throw new DaemonError(503, 'not a manager');
     if (path === '/shoal/cluster') return { ID: cluster.id, Name: cluster.name ?? '' };
+    if (query?.rotateWorkerToken && query.rotateManagerToken)
+      this.rotations.push(cluster.nodes.length);
     if (path === '/swarm/update') return (cluster.spec = body);
     const token = (role) => `SWMTKN-${cluster.id}-${role}`;
     return {

@@ -25,6 +25,7 @@ describe('parseDaemonConfig', () => {
       hostname: 'box',
       advertise: '',
       defaultAdvertise: '',
+      defaultEncryption: 'auto',
       managersAt: [],
       metricsAddr: { host: '127.0.0.1', port: 9323 },
       isMetricsAddrGiven: false,
@@ -68,6 +69,7 @@ describe('parseDaemonConfig', () => {
       hostname: 'n1',
       advertise: 'eth0:2400',
       defaultAdvertise: 'wg0',
+      defaultEncryption: 'off',
       managersAt: ['10.0.0.1:2377', '[2001:db8::1]:2377'],
       metricsAddr: { host: '::1', port: 0 },
       isMetricsAddrGiven: true,
@@ -82,6 +84,7 @@ describe('parseDaemonConfig', () => {
       hostname: 'n1',
       'advertise-addr': 'eth0:2400',
       'default-advertise-addr': 'wg0',
+      'default-encryption': 'off',
       managers: '10.0.0.1:2377, [2001:db8::1]:2377',
       'metrics-addr': '[::1]:0',
       'log-level': 'debug',
@@ -164,11 +167,11 @@ describe('parseDaemonConfig', () => {
     [['--hostname', 'a', '--hostname=b'], '--hostname is given twice; give it once'],
     [
       ['--toString'],
-      'unknown option --toString; known are --data-root, --host, --group, --engine, --hostname, --advertise-addr, --default-advertise-addr, --managers, --address-program, --metrics-addr, --api-addr, --api-names, --api-cert, --api-key, --nats-url, --nats-user, --nats-password-file, --nats-token-file, --nats-creds, --nats-nkey, --nats-ca, --nats-cert, --nats-key, --nats-prefix, --nats-jetstream, --log-level',
+      'unknown option --toString; known are --data-root, --host, --group, --engine, --hostname, --advertise-addr, --default-advertise-addr, --default-encryption, --managers, --address-program, --metrics-addr, --api-addr, --api-names, --api-cert, --api-key, --nats-url, --nats-user, --nats-password-file, --nats-token-file, --nats-creds, --nats-nkey, --nats-ca, --nats-cert, --nats-key, --nats-prefix, --nats-jetstream, --log-level',
     ],
     [
       ['start'],
-      'unexpected argument "start"; the daemon takes options only: known are --data-root, --host, --group, --engine, --hostname, --advertise-addr, --default-advertise-addr, --managers, --address-program, --metrics-addr, --api-addr, --api-names, --api-cert, --api-key, --nats-url, --nats-user, --nats-password-file, --nats-token-file, --nats-creds, --nats-nkey, --nats-ca, --nats-cert, --nats-key, --nats-prefix, --nats-jetstream, --log-level',
+      'unexpected argument "start"; the daemon takes options only: known are --data-root, --host, --group, --engine, --hostname, --advertise-addr, --default-advertise-addr, --default-encryption, --managers, --address-program, --metrics-addr, --api-addr, --api-names, --api-cert, --api-key, --nats-url, --nats-user, --nats-password-file, --nats-token-file, --nats-creds, --nats-nkey, --nats-ca, --nats-cert, --nats-key, --nats-prefix, --nats-jetstream, --log-level',
     ],
   ])('%j is refused with the flag and the fix', (argv, message) => {
     expect(messageOf(argv)).toBe(message);

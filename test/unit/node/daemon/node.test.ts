@@ -42,6 +42,7 @@ async function newNode(
     hostname: 'n1',
     advertise: '',
     defaultAdvertise: '',
+    defaultEncryption: 'auto',
     managersAt: [],
     interfaces: () => ({}),
     paths,

@@ -21,6 +21,16 @@ describe('a new cluster', () => {
     expect([roles.length, roles.lastIndexOf('manager') + 1]).toEqual([count, expected]);
   });
 
+  test('has its join tokens rotated once, after the last join of the run that finishes it', async () => {
+    const machines = new FakeMachines();
+    machines.failing.add('h2 join');
+    expect((await machines.up('h1 h2')).error).toContain('run the command again');
+    machines.failing.clear();
+    expect((await machines.up('h1 h2')).error).toBe('');
+    expect((await machines.up('h1 h2 h3')).error).toBe('');
+    expect(machines.rotations).toEqual([2]);
+  });
+
   test('gets a context and a record, and no script holds a token', async () => {
     const machines = new FakeMachines();
     await machines.up('h1 h2', { context: 'prod' });
