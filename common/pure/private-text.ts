@@ -31,6 +31,7 @@ const privateInJson = new RegExp(
   String.raw`(${healthStart}|${commandStart}|${envErrorStart})(?:[^"\\]|\\.)*`,
   'g',
 );
+const valueInJson = new RegExp(String.raw`(${envErrorStart}|\bexec(?=: \\+"))(?:[^"\\]|\\.)*`, 'g');
 
 /** The end of a sentence that quotes a task's output, from the words that name the program. */
 export function outputIn(text: string): string | undefined {
@@ -40,6 +41,11 @@ export function outputIn(text: string): string | undefined {
 /** Ends each string of a JSON text where it begins to quote a task's output or a variable. Idempotent. */
 export function withoutOutput(json: string): string {
   return json.replaceAll(privateInJson, '$1 (the details need the read-only role)');
+}
+
+/** Ends each string of a JSON text where it begins to quote a variable, or the command that the engine could not start. */
+export function withoutValues(json: string): string {
+  return json.replaceAll(valueInJson, '$1 (the details need the operator role)');
 }
 
 /** Ends an error where it begins to quote a variable. */

@@ -14,7 +14,7 @@ export interface Content {
   readonly kind: 'tree' | 'image';
   /** A tree's hash, or an image's id. */
   readonly id: string;
-  /** An image's tag. For a tree, `SERVICE:PATH`, `of volume NAME`, or the start of its hash. */
+  /** An image's tag. For a tree, `SERVICE:PATH`, `of volume NAME`, or `of an earlier release`. Every role reads it, so it has no hash. */
   readonly name: string;
   /** The names of the services that cannot start without it. Empty if only a rollback needs it. */
   readonly services: readonly string[];
@@ -28,7 +28,7 @@ export function describeContent({ kind, name }: Content): string {
 export function contentsInUse(view: StoreView): readonly Content[] {
   const all = [
     ...view.services().flatMap((service) => contentsOfService(view, service)),
-    ...[...treesInUse(view)].map((hash) => treeContent(hash, hash.slice(0, 12))),
+    ...[...treesInUse(view)].map((hash) => treeContent(hash, 'of an earlier release')),
     ...[...imageUsers(view).keys()].map(imageContent),
   ];
   return [...Map.groupBy(all, ({ id }) => id).values()].flatMap((same) => {

@@ -1,6 +1,6 @@
 import { type ErrorCodeName, isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
-import { responseFor } from './access/hidden-env.ts';
+import { responseFor } from './access/hidden-values.ts';
 import { requireRole } from '../../manager/controlapi/access/require-role.ts';
 import { requireRoute } from './access/require-route.ts';
 import type { Call, Route } from './call.ts';
@@ -79,7 +79,8 @@ async function answer(
       const call: Call = { request, caller, params, minor, context };
       const response = await route.handle(call);
       if (response === undefined) requireRole(caller, 'admin', engineAction);
-      return response && responseFor(caller.role, response);
+      // The routes above `monitor` return logs and files, which must stay whole.
+      return response && route.role === 'monitor' ? responseFor(caller.role, response) : response;
     });
   } catch (error) {
     if (!isShoalError(error)) throw error;

@@ -69,7 +69,7 @@ function difference({ Versions, Summary, Fields }: ServiceChanges, isRevealed: b
 function fieldRow(change: FieldChange, isRevealed: boolean): VNode {
   const { Field, Before, After, Hidden } = change;
   const shown = (value: string): VNode => {
-    if (value === '') return <i>{Hidden ? 'hidden from the monitor role' : 'empty'}</i>;
+    if (value === '') return <i>{Hidden ? 'hidden from this role' : 'empty'}</i>;
     return <bdi>{isRevealed ? value : (publicValue(change, value) ?? mask)}</bdi>;
   };
   return (

@@ -12,7 +12,7 @@ import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { readServiceSpec } from '../shapes/service-spec-reader.ts';
 import { writeService } from '../shapes/service.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
-import { serviceFor } from '../access/hidden-env.ts';
+import { checkLabelFilters, serviceFor } from '../access/hidden-values.ts';
 import {
   authorizeRemoval,
   authorizeSpec,
@@ -97,6 +97,7 @@ async function listServices(
   const { request, minor, context } = call;
   const withStatus = minor >= statusSinceMinor && booleanParameter(request.query, 'status');
   const filters = filtersParameter(request.query, filterKeys);
+  checkLabelFilters(call.caller, filters);
   const services = await control.cluster().listServices(context, filters, withStatus);
   const format = { knowsLegacyNetworks: isLegacyClient(call) };
   const render = (service: ServiceView): string =>

@@ -3,7 +3,7 @@ import { invalid } from '../../../common/pure/errors.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { RollbackRequest, StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
-import { seesEnv } from '../access/hidden-env.ts';
+import { hideInSpec, seesValues } from '../access/hidden-values.ts';
 import {
   authorizeRemoval,
   authorizeSpec,
@@ -214,7 +214,11 @@ function changesRoute({ control }: ApiParts): Route {
       From: found.from,
       To: found.to,
       Summary: found.summary,
-      Fields: specDifference(found.before, found.after, seesEnv(caller.role)),
+      Fields: specDifference(
+        found.before,
+        found.after,
+        seesValues(caller.role) ? undefined : hideInSpec,
+      ),
     };
   });
 }

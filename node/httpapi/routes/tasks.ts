@@ -9,7 +9,7 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskSpec } from '../../../proto/gen/specs.ts';
 import { writeTaskSpec } from '../shapes/service-spec-writer.ts';
 import { attachedNetworkJson, taskJson } from '../shapes/task.ts';
-import { seesEnv, taskWithoutEnv } from '../access/hidden-env.ts';
+import { checkLabelFilters, hideInTask, seesValues } from '../access/hidden-values.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
 import type { ListReplies } from '../list-reply.ts';
@@ -41,10 +41,10 @@ const filterKeys: ReadonlySet<string> = new Set([
 /** The `/tasks` routes. */
 export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Route[] {
   const { control } = parts;
-  const [whole, withoutEnv] = [new TaskWriter((spec) => spec), new TaskWriter(taskWithoutEnv)];
+  const [whole, hiding] = [new TaskWriter((spec) => spec), new TaskWriter(hideInTask)];
   const lists: Lists = {
     replies,
-    writerFor: (role) => (seesEnv(role) ? whole : withoutEnv),
+    writerFor: (role) => (seesValues(role) ? whole : hiding),
     waiting: new RateLimiter({
       clock: parts.clock,
       perSecond: maxWaitingLooks,
@@ -97,6 +97,7 @@ async function listTasks(
   { request, context, caller }: Call,
 ): Promise<Response> {
   const given = filtersParameter(request.query, filterKeys);
+  checkLabelFilters(caller, given);
   const filters = withFilterValues(given, 'desired-state', Object.keys(TaskState));
   // Rate-limit this filter: only clients that wait for a service to converge use it, each polling
   // five times a second.

@@ -10,21 +10,23 @@ const envPath = 'TaskTemplate.ContainerSpec.Env';
 /** This label repeats the image. */
 const imageLabelPath = 'Labels.com.docker.stack.image';
 
-/** @param showsEnv false to leave out the values of environment variables */
+/** @param hide makes a spec as the caller may see it. A field that it alters is listed without its values */
 export function specDifference(
   before: ServiceSpec,
   after: ServiceSpec,
-  showsEnv: boolean,
+  hide = (spec: ServiceSpec): ServiceSpec => spec,
 ): readonly FieldChange[] {
-  const old = new Map(fieldsOf('', writeServiceSpec(before)));
-  const now = new Map(fieldsOf('', writeServiceSpec(after)));
+  const fields = (spec: ServiceSpec): ReadonlyMap<string, readonly string[]> =>
+    new Map(fieldsOf('', writeServiceSpec(spec)));
+  const [old, now] = [fields(before), fields(after)];
+  const [oldShown, nowShown] = [fields(hide(before)), fields(hide(after))];
   const paths = new Set([...old.keys(), ...now.keys()]);
   paths.delete(imageLabelPath);
   const changes = [...paths].flatMap((path): FieldChange | [] => {
     const [was, is] = [old.get(path), now.get(path)];
     if (JSON.stringify(was) === JSON.stringify(is)) return [];
     const Field = shortPath(path);
-    if (!showsEnv && path.startsWith(`${envPath}.`))
+    if (JSON.stringify([was, is]) !== JSON.stringify([oldShown.get(path), nowShown.get(path)]))
       return { Field, Before: was && '', After: is && '', Hidden: true };
     const [Before, After] = [linesOnlyIn(was, is), linesOnlyIn(is, was)];
     const isReordered = Before === undefined && After === undefined;

@@ -93,6 +93,45 @@ export function variableSteps(cluster: Cluster): void {
   }, 120_000);
 
   passwordStep(cluster);
+  readerStep(cluster, address);
+}
+
+function readerStep(cluster: Cluster, address: () => string): void {
+  test('a monitor and a reader see neither a stored value nor the hash of a file', async () => {
+    const cache = {
+      image: `${cluster.registry}/busybox:1`,
+      entrypoint: ['busybox'],
+      command: ['sh', '-c', 'echo started; exec sleep 1d', '--requirepass=${PW}'],
+      environment: { URL: 'redis://:${PW}@cache' },
+      healthcheck: { test: ['CMD', 'busybox', 'test', '${PW}'], interval: '1s' },
+      post_start: [{ command: ['busybox', 'test', '${PW}'] }],
+      labels: { 'traefik.enable': 'true' },
+      volumes: ['./pin.txt:/pin.txt:ro'],
+      stop_grace_period: '0s',
+      deploy: { update_config: { monitor: '1s' } },
+    };
+    await mkdir(cluster.path('seen'));
+    await writeFile(cluster.path('seen/compose.yaml'), JSON.stringify({ services: { cache } }));
+    await writeFile(cluster.path('seen/pin.txt'), '1234');
+    for (const value of ['hunter4', 'hunter5'])
+      await cluster.must(`shoal env set PW=${value}; shoal deploy -y`, 'seen');
+    await cluster.must('shoal env set PW=hunter6', 'seen');
+    const { id } = await cluster.container('seen_cache');
+    const read = `docker service inspect seen_cache; docker inspect --type task $(docker service ps -q seen_cache)
+      docker container inspect ${id}; shoal compose ps; shoal stack history seen; shoal timeline --json`;
+    const [, hash] = /ro:(\w{12})/.exec(await cluster.must(read, 'seen'));
+    for (const role of ['monitor', 'read-only']) {
+      await cluster.must(`shoal token create --role ${role} --bundle ${role} ${role}`, 'seen');
+      const bearer = await cluster.must(`shoal token create -q --role ${role} ${role}-2`);
+      const login = `SHOAL_HOST=tcp://${address()} SHOAL_TOKEN=${bearer} SHOAL_CA_FILE=../ca.pem DOCKER_HOST=tcp://${address()} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=${role}`;
+      const seen = await cluster.must(`${login} ${cluster.outside(read)}`, 'seen');
+      for (const text of ['"traefik.enable": "true"', '/busybox:1', '"URL"', '"PreviousSpec"'])
+        expect(seen).toContain(text);
+      for (const text of ['hunter', hash]) expect(seen).not.toContain(text);
+      await cluster.must(`shoal token rm ${role} ${role}-2`);
+    }
+    await cluster.must('shoal stack rm --yes seen');
+  }, 180_000);
 }
 
 function passwordStep(cluster: Cluster): void {

@@ -277,7 +277,7 @@ test('a monitor gets no search, no buttons and no values of variables', async ()
   expect(await button(/Stop|Start|Restart/).count()).toBe(0);
   await follow(ui.page, 'blog_api');
   await card('Changes').getByLabel('From').selectOption('Release 1');
-  await card('Changes').getByText('hidden from the monitor role').first().waitFor();
+  await card('Changes').getByText('hidden from this role').first().waitFor();
   expect(await ui.page.content()).not.toContain('hunter1');
   expect(await button(/Restart|Change image/).count()).toBe(0);
 }, 60_000);

@@ -137,68 +137,6 @@ describe('every route of the route table', () => {
   });
 });
 
-/** The GET routes whose response about a service and its task contains `text`. */
-async function routesShowing(text, role, name, taskId) {
-  const query = `name=x&insertDefaults=1&since=0&until=${Math.ceil(Date.now() / 1000)}`;
-  const paths = allRoutes({ clock: new VirtualClock(), doctor: {} }, {}, {})
-    .filter(({ method }) => method === 'GET')
-    .map(({ path }) =>
-      path.replaceAll(/(\*\*)?:\w+/g, /^\/(tasks|containers)/.test(path) ? taskId : name),
-    );
-  // One at a time: on a busy machine, so many handshakes at once miss their deadline.
-  const found = await Array.fromAsync(paths, async (path) => {
-    const response = await open('GET', `${path}?${query}`, { token: tokens[role] });
-    return Buffer.concat(await response.toArray()).includes(text) ? [path] : [];
-  });
-  return found.flat();
-}
-
-test('a monitor sees no environment value, not even in an error that quotes one', async () => {
-  daemon.engine.addImage({ reference: 'web:1' });
-  const failing = '{{if eq .Node.Hostname "one"}}{{index .Task.Slot 9}}{{end}}';
-  const task = { RestartPolicy: { Condition: 'none' } };
-  const spec = (Env, Replicas) =>
-    service('env', { Env }, task, { Mode: { Replicated: { Replicas } } });
-  await admin('POST', '/services/create', spec(['OLD=hunter1'], 0));
-  await update(admin, 'env', spec([`KEY=hunter2${failing}`], 1));
-  const firstTask = async () => (await reader('GET', '/tasks')).json[0];
-  await expect
-    .poll(async () => (await firstTask())?.Status.Err, { timeout: 10_000 })
-    .toContain('hunter2');
-  const { ID } = await firstTask();
-  const showing = (role) => routesShowing('hunter', role, 'env', ID);
-  expect(await showing('read-only')).toEqual(
-    expect.arrayContaining(['/services', '/tasks', '/shoal/summary', '/shoal/timeline']),
-  );
-  expect(await showing('monitor')).toEqual([]);
-  expect((await as('monitor')('GET', `/tasks/${ID}`)).json).toMatchObject({
-    Spec: { ContainerSpec: { Env: ['KEY'] } },
-    Status: { Err: 'expanding env failed (the details need the read-only role)' },
-  });
-  await admin('DELETE', '/services/env');
-});
-
-test("a failed health check's output is shown to every role that may read logs", async () => {
-  const program = { health: { afterMs: 10, status: 'unhealthy' }, checkOutput: '"no\\" swordfish' };
-  daemon.engine.addImage({ reference: 'sick:1', hasHealthcheck: true, program });
-  const task = { RestartPolicy: { Condition: 'none' } };
-  await admin('POST', '/services/create', service('sick', { Image: 'sick:1' }, task, { Mode: {} }));
-  const first = async () => (await reader('GET', '/tasks?filters={"service":["sick"]}')).json[0];
-  await expect.poll(first, { timeout: 10_000 }).toMatchObject({ Status: { State: 'failed' } });
-  const { ID, Status } = await first();
-  expect(await routesShowing('swordfish', 'read-only', 'sick', ID)).toEqual(
-    expect.arrayContaining(['/tasks', '/shoal/problems', '/shoal/services/sick/explain']),
-  );
-  expect(await routesShowing('swordfish', 'monitor', 'sick', ID)).toEqual([]);
-  expect((await as('monitor')('GET', `/tasks/${ID}`)).json.Status.Err).toBe(Status.Err);
-  expect((await local('service ps --no-trunc sick')).out).toContain(
-    `dockerexec: unhealthy container; health check output (exit code 1): ${program.checkOutput}`,
-  );
-  expect((await as('monitor')('GET', '/shoal/stacks/any/logs?stdout=1')).status).toBe(403);
-  expect((await as('monitor')('GET', '/shoal/stacks/any/logs/search')).status).toBe(403);
-  await admin('DELETE', '/services/sick');
-});
-
 test('a release obeys the rules of an operator, and its verdict quotes no variable', async () => {
   daemon.engine.addImage({ reference: 'web:1' });
   const bind = { Mounts: [{ Type: 'bind', Source: '/etc', Target: '/host' }] };

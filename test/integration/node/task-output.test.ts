@@ -10,7 +10,7 @@ import { planReports } from '../../../manager/agents/dispatcher/status-reports.t
 import { beginOperation } from '../../../manager/volumes/rules/changes.ts';
 import { problemSamples } from '../../../manager/reports/metrics/problem-samples.ts';
 import { ProblemList } from '../../../manager/reports/problems/problem-list.ts';
-import { responseFor } from '../../../node/httpapi/access/hidden-env.ts';
+import { responseFor } from '../../../node/httpapi/access/hidden-values.ts';
 import {
   newReleaseFault,
   newTaskStatus,
@@ -116,7 +116,9 @@ test.each([3, 4])('at level %i, only the roles that read logs get the output', a
       expect.objectContaining({ Cause: expect.stringContaining(text), Output: text }),
     );
   const body = json([status, problems, rig.explain('web'), rig.problems(), texts]);
-  expect(responseFor('read-only', { body }).body).toBe(body);
+  const reader = responseFor('read-only', { body }).body;
+  for (const text of [note, ...commandErrors]) expect(reader).toContain(json(text));
+  expect(reader).toContain('expanding env failed (the details need the operator role)');
 
   const monitor = json(JSON.parse(responseFor('monitor', { body }).body));
   for (const outlet of [monitor, await webhookBodies(problems), daemonLog()]) {

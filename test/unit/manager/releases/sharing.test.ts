@@ -8,7 +8,7 @@ import { taskView } from '../../../../manager/controlapi/tasks/task-view.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { slotsBoundTo, tasksMounting } from '../../../../manager/volumes/rules/users.ts';
-import { serviceFor } from '../../../../node/httpapi/access/hidden-env.ts';
+import { serviceFor } from '../../../../node/httpapi/access/hidden-values.ts';
 import { authorizeSpec } from '../../../../manager/controlapi/access/operator-services.ts';
 import { containerBody, hookBody } from '../../../../worker/executor/docker/container-body.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';

@@ -9,7 +9,7 @@ import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 let rig: ReleasesRig;
 let api: ApiFixture;
-const changes = async (query = '', { role = 'read-only', service = 'shop_web' } = {}) =>
+const changes = async (query = '', { role = 'operator', service = 'shop_web' } = {}) =>
   (await api.ask('GET', `/shoal/services/${service}/changes?${query}`, { role })).json;
 const specOf = (json) => readServiceSpec(new JsonFields(json));
 
@@ -76,11 +76,14 @@ test('a service without releases compares its previous and its current spec', as
   });
 });
 
-test('a monitor sees which variables changed, but no value', async () => {
-  const seen = await changes('', { role: 'monitor' });
-  expect(seen.Fields).toContainEqual({ Field: 'Env.KEY', Before: '', After: '', Hidden: true });
-  expect(JSON.stringify(seen)).not.toMatch(/hunter|gone/);
-});
+test.each(['monitor', 'read-only'])(
+  '%s sees which variables changed, but no value',
+  async (role) => {
+    const seen = await changes('', { role });
+    expect(seen.Fields).toContainEqual({ Field: 'Env.KEY', Before: '', After: '', Hidden: true });
+    expect(JSON.stringify(seen)).not.toMatch(/hunter|gone/);
+  },
+);
 
 test('lists show only the items that differ, integers keep their digits, and logins never appear', () => {
   const mount = (name) => ({ Type: 'volume', Source: name, Target: `/${name}` });
@@ -91,7 +94,7 @@ test('lists show only the items that differ, integers keep their digits, and log
   };
   const before = spec([mount('a')], ['x', 'y'], 'login1', '9007199254740992');
   const after = spec([mount('a'), mount('b')], ['y', 'x'], 'login2', '9007199254740993');
-  expect(specDifference(before, after, true)).toEqual([
+  expect(specDifference(before, after)).toEqual([
     { Field: 'Args', Before: '["x","y"]', After: '["y","x"]' },
     { Field: 'ForceUpdate', Before: '9007199254740992', After: '9007199254740993' },
     { Field: 'Mounts', After: JSON.stringify(mount('b')) },
