@@ -84,7 +84,8 @@ function publicInitStep(host: () => Host): void {
     const worker = host();
     const init = ['init', '--advertise-addr', '203.0.113.9'];
     const leaveAs = async (state: string): Promise<void> => {
-      expect(JSON.parse((await worker.api('GET', '/shoal/encryption')).text).State).toBe(state);
+      const status = async () => JSON.parse((await worker.api('GET', '/shoal/encryption')).text);
+      await expect.poll(status, soon).toMatchObject({ State: state });
       await worker.mustDocker('swarm', 'leave', '--force');
     };
     await sh(worker, 'ip address add 203.0.113.9/32 dev eth0');
@@ -94,16 +95,20 @@ function publicInitStep(host: () => Host): void {
     await leaveAs('on');
 
     await sh(worker, 'mount --bind /dev/null /usr/bin/wg');
-    for (const refused of [await worker.shoal(...init), await worker.docker('swarm', ...init)])
-      expect(refused.stderr).toMatch(/public address.*--no-encrypt.*SHOAL_DEFAULT_ENCRYPTION=off/);
-    await worker.mustDocker('swarm', ...init, '--data-path-addr', 'eth0');
+    const refusals = [await worker.shoal(...init), await worker.docker('swarm', ...init)];
+    const allowed = await worker.shoal(...init, '--no-encrypt');
+    await sh(worker, 'umount /usr/bin/wg');
+    for (const { stderr } of refusals)
+      expect(stderr).toMatch(/public address.*--no-encrypt.*SHOAL_DEFAULT_ENCRYPTION=off/);
+    expect(allowed.code).toBe(0);
     await leaveAs('off');
-    expect((await worker.shoal(...init, '--no-encrypt')).code).toBe(0);
+
+    await worker.mustDocker('swarm', ...init, '--data-path-addr', 'eth0');
     await leaveAs('off');
     await worker.stop();
     await worker.startDaemon({ '--default-encryption': 'off' });
     await worker.mustDocker('swarm', ...init);
     await leaveAs('off');
-    await sh(worker, 'umount /usr/bin/wg; ip address del 203.0.113.9/32 dev eth0');
+    await sh(worker, 'ip address del 203.0.113.9/32 dev eth0');
   }, 120_000);
 }
