@@ -12,6 +12,10 @@ export function statusOf(address: string, probe: HttpProbe, outer: AbortSignal):
     accept: '*/*',
     'x-forwarded-host': host,
     'x-forwarded-proto': probe.isSecure ? 'https' : 'http',
+    ...(probe.forwardedUri && {
+      'x-forwarded-uri': probe.forwardedUri,
+      'x-forwarded-method': 'GET',
+    }),
   };
   return new Promise((resolve) => {
     const fail = (): void => resolve(0);

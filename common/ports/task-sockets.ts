@@ -8,6 +8,7 @@ export interface HttpProbe {
   readonly h2c: boolean;
   readonly isSecure: boolean;
   readonly timeoutMs: number;
+  readonly forwardedUri?: string;
 }
 
 /** The TCP sockets of this node's containers. */

@@ -301,6 +301,8 @@ export const featureLevel = {
   databaseReturns: 8,
   /** A backup of the cluster records the number of its API tokens. */
   revocationBackups: 8,
+  /** The label by which a route is open on purpose. */
+  openRoutes: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

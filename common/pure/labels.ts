@@ -205,6 +205,12 @@ const groups = {
       },
     },
   },
+  openRoutes: {
+    page: 'http-routes.md#guards-through-a-release',
+    feature: 'openRoutes',
+    hasParser: true,
+    labels: { open: { name: 'shoal.http.open', values: ['false', 'true'], default: 'false' } },
+  },
   moves: {
     page: 'nodes.md#draining-a-node',
     feature: 'moves',
@@ -495,6 +501,7 @@ export const ScaleLabel: Names<'scale'> = namesOf('scale');
 export const RolloutLabel: Names<'rollouts'> = namesOf('rollouts');
 export const GuardLabel: Names<'guards'> = namesOf('guards');
 export const RuleLabel: Names<'rules'> = namesOf('rules');
+export const OpenLabel: Names<'openRoutes'> = namesOf('openRoutes');
 export const LoginLabel: Names<'logins'> = namesOf('logins');
 export const MoveLabel: Names<'moves'> = namesOf('moves');
 export const VolumeLabel: Names<'volumes'> = namesOf('volumes');

@@ -25,8 +25,9 @@ import {
 } from './database-changes.ts';
 import { serverOfImage } from '../../common/pure/databases.ts';
 
-export interface KeptDatabase {
-  /** The database's part, and those of the services that it has replaced. */
+/** A service that a rollback leaves as it is. */
+export interface KeptService {
+  /** Its part, and those of the services that it needs or has replaced. */
   readonly parts: readonly PartRow[];
   readonly name: string;
   readonly image: string;
@@ -39,7 +40,7 @@ export function databasesToKeep(
   stack: StackRow,
   release: Release,
   nowMs: number,
-): readonly KeptDatabase[] {
+): readonly KeptService[] {
   if (!hasFeature(view, 'databaseVersions')) return [];
   const [parts, images] = [partsOf(view, release), knownImages(view, stack.id)];
   return parts.flatMap((part) => {

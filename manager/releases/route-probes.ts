@@ -93,9 +93,7 @@ export function loginWarnings(release: Release, part: PartRow): readonly string[
   return probedOf(release, part).flatMap(({ route, login: status }) => {
     const login = routesOf(part.spec.service).find(({ name }) => name === route)?.guards
       ?.forwardAuth;
-    const admits = status >= 200 && status < 300;
-    if (login === undefined || (!admits && status !== 404)) return [];
-    const answer = `the login service ${login.service} has answered GET ${login.path} without credentials with status ${status}`;
-    return `${answer}, so ${routeTitle(route)} of ${part.spec.name} probably lets ${admits ? 'everybody' : 'nobody'} in: check forward_auth`;
+    if (login === undefined || status !== 404) return [];
+    return `the login service ${login.service} has answered GET ${login.path} with status 404, so ${routeTitle(route)} of ${part.spec.name} probably lets nobody in: check forward_auth`;
   });
 }

@@ -11,7 +11,6 @@ import {
 } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type * as http from '../../proto/http/stacks.ts';
-import { undoneGuardsText } from '../specs/lost-guards.ts';
 import { publishedTargets } from '../specs/readiness.ts';
 import { hasHealthCheck, isServing } from '../specs/serving.ts';
 import { hasFeature, nodeHasFeature } from '../store/levels.ts';
@@ -303,11 +302,5 @@ function restoring(progress: PartProgress): http.ServiceProgress {
     done: 'restored',
     failed: 'failed',
   } as const;
-  const undone = undoneGuardsText(progress.part.spec.service, progress.part.before);
-  const Message = [messageOf(progress), undone].filter(Boolean).join('; ');
-  return {
-    ...advancing(progress),
-    State: states[progress.condition?.state ?? 'starting'],
-    Message,
-  };
+  return { ...advancing(progress), State: states[progress.condition?.state ?? 'starting'] };
 }

@@ -45,6 +45,10 @@ export function isSameLogin(one: ForwardAuth | undefined, other: ForwardAuth): b
   return one?.service === other.service && one.port === other.port && one.path === other.path;
 }
 
+export function asksLogin(spec: ServiceSpec | undefined, login: ForwardAuth): boolean {
+  return routesOf(spec).some(({ guards }) => isSameLogin(guards?.forwardAuth, login));
+}
+
 /** The logins of a spec's routes, with the routes' names, that the spec `before` does not ask. */
 export function newLogins(
   spec: ServiceSpec,
@@ -52,9 +56,7 @@ export function newLogins(
 ): { readonly name: string; readonly login: ForwardAuth }[] {
   return routesOf(spec).flatMap(({ name, guards }) => {
     const login = guards?.forwardAuth;
-    const isNew =
-      login && !routesOf(before).some((old) => isSameLogin(old.guards?.forwardAuth, login));
-    return isNew ? { name, login } : [];
+    return login && !asksLogin(before, login) ? { name, login } : [];
   });
 }
 

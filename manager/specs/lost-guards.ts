@@ -1,21 +1,23 @@
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../proto/gen/specs.ts';
-import { defaultHost } from '../../common/pure/default-host.ts';
 import { canonicalHeader } from '../../common/pure/header-names.ts';
 import { routesOf } from '../../common/pure/service-routes.ts';
 import { formerRoute } from './routes.ts';
-import { isSameLogin } from './forward-auth.ts';
+import {
+  accessGuards,
+  addressText,
+  differingGuards,
+  guardOf,
+  pageHosts,
+  routeLookup,
+} from './access-guards.ts';
 
 type Protection = readonly [words: string, has: (route: HttpRoute) => boolean];
 
-/** The guards that decide who may see a route's pages. */
-const accessGuards: readonly Protection[] = [
-  ['the password', ({ guards }) => Boolean(guards?.authSecret)],
-  ['the login', ({ guards }) => guards?.forwardAuth !== undefined],
-  ['the allow list', ({ guards }) => Boolean(guards?.allow.length)],
-];
-
 const protections: readonly Protection[] = [
-  ...accessGuards,
+  ...accessGuards.map((guard): Protection => [
+    `the ${guard.name}`,
+    (route) => !!guardOf(route, guard),
+  ]),
   ['the rate limit', ({ guards }) => Boolean(guards?.rateRequests)],
   ['the connection limit', ({ guards }) => Boolean(guards?.connections)],
   ['the limit on request bodies', ({ guards }) => Boolean(guards?.maxBodyBytes)],
@@ -23,7 +25,7 @@ const protections: readonly Protection[] = [
 ];
 
 type Routes = readonly HttpRoute[];
-type Succession = readonly [before: HttpRoute, after: HttpRoute];
+export type Succession = readonly [before: HttpRoute, after: HttpRoute];
 
 /** Pairs each route of a service with the one that it continues. */
 export function continuedRoutes(before: Routes, after: Routes): Succession[] {
@@ -35,25 +37,13 @@ export function continuedRoutes(before: Routes, after: Routes): Succession[] {
 
 /** Pairs the routes that serve each address before and after. A rename or a removed path hands requests to another route. */
 export function successionsByAddress(before: Routes, after: Routes): Succession[] {
-  const tables = [before, after].map((routes) => {
-    const served = routes.flatMap((route) => route.hosts.map((host) => ({ host, route })));
-    return Map.groupBy(served, ({ host }) => host);
-  });
+  const [formerAt, nextAt] = [routeLookup(before), routeLookup(after)];
   return [...before, ...after].flatMap(({ hosts, path }) =>
     hosts.flatMap((host) => {
-      const [was, is] = tables.map((all) => serverOf(path, all.get(host) ?? all.get(defaultHost)));
-      return was && is ? [[was, is] as const] : [];
+      const [was, is] = [formerAt(host, path), nextAt(host, path)];
+      return was && is && !is.guards?.redirectFrom.includes(host) ? [[was, is] as const] : [];
     }),
   );
-}
-
-/** The route with the longest prefix of `path`. */
-function serverOf(path: string, all: readonly { route: HttpRoute }[] = []): HttpRoute | undefined {
-  return all
-    .map(({ route }) => route)
-    .filter((route) => route.path === '/' || `${path}/`.startsWith(`${route.path}/`))
-    .toSorted((left, right) => left.path.length - right.path.length)
-    .at(-1);
 }
 
 /** Says what no longer protects the requests that `after` takes over from `before`; undefined if nothing is lost. */
@@ -62,14 +52,12 @@ export function lostGuardsText(before: HttpRoute, after: HttpRoute): string | un
   const headers = lostIdentityHeaders(before, after);
   if (headers.length > 0) lost.push(`the protection against a forged ${headers.join(' or ')}`);
   if (lost.length === 0) return undefined;
-  const list = [lost.slice(0, -1).join(', '), lost.at(-1)].filter(Boolean).join(' and ');
-  return `removes ${list} from ${addressOf(before, after)}`;
+  return `removes ${listOf(lost)} from ${addressOf(before, after)}`;
 }
 
-/** The address that loses a password, a login or an allow list, if one does. */
-export function openedAddress(before: HttpRoute, after: HttpRoute): string | undefined {
-  const isOpened = accessGuards.some(([, has]) => has(before) && !has(after));
-  return isOpened ? addressOf(before, after) : undefined;
+/** True if `after` lacks a password, a login or an allow list of `before`. */
+export function opens([before, after]: Succession): boolean {
+  return accessGuards.some((guard) => guardOf(before, guard) && !guardOf(after, guard));
 }
 
 /** The identity headers that a visitor can newly send to the task. The loss of the login itself says enough. */
@@ -82,44 +70,25 @@ function lostIdentityHeaders(before: HttpRoute, { guards, rules }: HttpRoute): r
   return before.rules?.identityHeaders.filter((name) => !removed.has(canonicalHeader(name))) ?? [];
 }
 
-/** Says which protection an update of a single service removes. */
-export function lostGuardWarnings(before: ServiceSpec, after: ServiceSpec): string[] {
-  const texts = successions(before, after).flatMap(([was, is]) => lostGuardsText(was, is) ?? []);
-  return [...new Set(texts)].map((text) => `this ${text}`);
-}
-
-function successions(from?: ServiceSpec, to?: ServiceSpec): Succession[] {
+export function successions(from?: ServiceSpec, to?: ServiceSpec): Succession[] {
   const [before, after] = [routesOf(from), routesOf(to)];
   return [...continuedRoutes(before, after), ...successionsByAddress(before, after)];
 }
 
-/** Says which protection a rollback from `abandoned` to `restored` undoes. Earlier users may include one who was to be locked out. */
-export function undoneGuardsText(
-  abandoned?: ServiceSpec,
-  restored?: ServiceSpec,
-): string | undefined {
-  const pairs = successions(abandoned, restored);
-  const effects = [...new Set(pairs.flatMap(undoneEffects))].filter(Boolean);
-  return effects.length === 0 ? undefined : `the rollback ${effects.join(', and ')}`;
+/** Names the guards that `kept` has in addition to those of `restored`, as in "the password of a.example". */
+export function keptGuardNames(restored: ServiceSpec, kept: ServiceSpec): string[] {
+  const names = successionsByAddress(routesOf(restored), routesOf(kept)).flatMap(([was, is]) => {
+    const guards = differingGuards(is, was).map(({ name }) => name);
+    return guards.length === 0 ? [] : `the ${listOf(guards)} of ${addressOf(was, is)}`;
+  });
+  return [...new Set(names)];
 }
 
-function undoneEffects([abandoned, restored]: Succession): (string | undefined)[] {
-  const { authSecretId: users = '', allow = [] } = abandoned.guards ?? {};
-  const { authSecretId: oldUsers = '', allow: oldAllow = [] } = restored.guards ?? {};
-  const [login, oldLogin] = [abandoned.guards?.forwardAuth, restored.guards?.forwardAuth];
-  const earlier = [
-    ...(login && oldLogin && !isSameLogin(login, oldLogin) ? ['login'] : []),
-    ...(users !== '' && oldUsers !== '' && users !== oldUsers ? ['users'] : []),
-    ...(allow.length > 0 && !new Set(oldAllow).isSubsetOf(new Set(allow)) ? ['allow list'] : []),
-  ].join(' and ');
-  return [
-    lostGuardsText(abandoned, restored),
-    earlier && `restores the earlier ${earlier} of ${addressOf(abandoned, restored)}`,
-  ];
+function listOf(words: readonly string[]): string {
+  return [words.slice(0, -1).join(', '), words.at(-1)].filter(Boolean).join(' and ');
 }
 
 function addressOf(before: HttpRoute, after: HttpRoute): string {
-  const host = after.hosts.find((one) => before.hosts.includes(one)) ?? after.hosts[0];
-  const path = after.path.length > before.path.length ? after.path : before.path;
-  return `${host}${path === '/' ? '' : path}`;
+  const host = after.hosts.find((one) => before.hosts.includes(one)) ?? pageHosts(after)[0];
+  return addressText(host, after.path.length > before.path.length ? after.path : before.path);
 }

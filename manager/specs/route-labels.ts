@@ -7,6 +7,7 @@ import {
   labelError,
   labelValueError,
   labelWord,
+  OpenLabel,
   RouteLabel,
   ProbeLabel,
   timeoutLabel,
@@ -79,6 +80,7 @@ function parseRoute(name: string, labels: Labels): HttpRoute {
     throw labelError(
       `label ${LoginLabel.authOnly} makes a route without a host: remove one of the two`,
     );
+  flagOf(labels, OpenLabel.open);
   const path = parsePath(labels);
   const route = newHttpRoute({
     name,

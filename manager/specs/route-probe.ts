@@ -42,7 +42,8 @@ export function loginProbe(
 ): RouteProbe {
   const h2c = routesOf(spec).find((one) => one.port === port)?.h2c ?? false;
   const isSecure = route.tls !== RouteTls.off;
-  return newRouteProbe({ host: hostOf(route), path, port, h2c, isSecure, timeoutMs });
+  const forwardedUri = route.path;
+  return newRouteProbe({ host: hostOf(route), path, port, h2c, isSecure, timeoutMs, forwardedUri });
 }
 
 function hostOf({ hosts }: HttpRoute): string {

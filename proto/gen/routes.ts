@@ -230,6 +230,8 @@ export interface RouteProbe {
   readonly timeoutMs: number;
   /** `HttpRoute.name`. */
   readonly route: string;
+  /** For a login service: the path of the visitor's request that it is asked about. */
+  readonly forwardedUri: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -244,6 +246,7 @@ export function newRouteProbe(fields: Partial<RouteProbe> = {}): RouteProbe {
     isSecure: fields.isSecure ?? false,
     timeoutMs: fields.timeoutMs ?? 0,
     route: fields.route ?? '',
+    forwardedUri: fields.forwardedUri ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -268,10 +271,11 @@ export function writeRouteProbe(writer: Writer, value: RouteProbe): void {
   if (value.isSecure) writer.bool(40, value.isSecure);
   if (value.timeoutMs !== 0) writer.uint32(48, value.timeoutMs, 'RouteProbe.timeoutMs');
   if (value.route !== '') writer.string(58, value.route);
+  if (value.forwardedUri !== '') writer.string(66, value.forwardedUri);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const routeProbeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const routeProbeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readRouteProbe(reader: Reader): RouteProbe {
   const value: Draft<RouteProbe> = {
@@ -282,6 +286,7 @@ export function readRouteProbe(reader: Reader): RouteProbe {
     isSecure: false,
     timeoutMs: 0,
     route: '',
+    forwardedUri: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -307,6 +312,9 @@ export function readRouteProbe(reader: Reader): RouteProbe {
         break;
       case 58:
         value.route = reader.string('route');
+        break;
+      case 66:
+        value.forwardedUri = reader.string('forwardedUri');
         break;
       default:
         unknown = reader.skip(tag, routeProbeFields, unknown);

@@ -9,6 +9,7 @@ import { Pebble } from '../lib/peers/pebble.ts';
 import { selfSignedPem } from '../lib/worker/route-certificates.ts';
 import { cdnSteps } from './https/cdn-steps.ts';
 import { dnsSteps } from './https/dns-steps.ts';
+import { guardSteps } from './https/guard-steps.ts';
 import { siteSteps } from './https/site-steps.ts';
 import { runCommand } from './lib/clients.ts';
 import { cloudflareSteps } from './recipes/cloudflare-steps.ts';
@@ -180,6 +181,10 @@ describe('the recipes', () => {
 
 describe('behind a CDN', () => {
   cdnSteps(cluster);
+});
+
+describe('guards', () => {
+  guardSteps(cluster);
 });
 
 describe('with a DNS provider', () => {

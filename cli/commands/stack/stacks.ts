@@ -71,7 +71,7 @@ export async function runStackRollback(
   const { Plan: plan } = await callRoute(
     context,
     route,
-    { name, body: { ...body, PlanOnly: true } },
+    { name, body: { ...body, Answers: flags.accept, PlanOnly: true } },
     signal,
   );
   if ((flags.data ?? flags.undo ?? flags.before) && plan.Data === undefined)

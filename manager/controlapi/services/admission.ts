@@ -14,7 +14,7 @@ import { checkRouteSecret } from '../routes/route-secret.ts';
 import { secretReads } from '../secrets/secret.ts';
 import { withBackups } from './backups.ts';
 import { withBehaviours } from './behaviours.ts';
-import { changeWarnings } from './change-warnings.ts';
+import { keptGuardNames } from '../../specs/lost-guards.ts';
 import { checkContainersKept } from './container-data.ts';
 import { resolveFixedVips } from './fixed-vips.ts';
 import { checkNoFork } from './forks.ts';
@@ -27,7 +27,7 @@ import { withOperatorVolumes } from './operator-volumes.ts';
 import { keepingAddresses, portAddressWarnings } from './port-addresses.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
 import { withRollout } from './rollout.ts';
-import { checkLogins, guardRoute, withRoute } from './route.ts';
+import { admitLostGuards, checkLogins, guardRoute, withRoute } from './route.ts';
 import { scalingWarnings, withScaling } from './scaling.ts';
 import { shareWarnings, withShareAuthor, withShares } from './shares.ts';
 import { withTrees, type TreeAdmission } from './trees.ts';
@@ -52,7 +52,6 @@ import { admitStandbys } from './standbys.ts';
 import { admitData } from './data.ts';
 import { withIsolation } from './isolation.ts';
 import { forcedPinWarnings, unpinOps } from '../../specs/image-pin.ts';
-import { lostGuardWarnings } from '../../specs/lost-guards.ts';
 import { olderNodeWarnings, proxyRestartWarnings } from '../routes/older-nodes.ts';
 import { keepingPortsClosed } from '../../specs/private-ports.ts';
 
@@ -118,6 +117,7 @@ export function admitService(
   const specChange = { id, before, after: spec };
   const route = guardRoute(view, specChange, parts.outgoingIds);
   const unpins = isAlone && !isBack ? unpinOps(view, spec, before) : [];
+  const kept = request.kind === 'rollback' && row?.previous ? keptGuardNames(row.previous.spec, spec) : [];
   const change = {
     reason: row && !isBack ? serviceUpdateReason(row, spec) : `service ${request.kind}`,
     reads: [...write.reads, ...networks.reads, ...secretReads(view, spec), ...route.reads],
@@ -126,13 +126,13 @@ export function admitService(
     result: [
       ...dataWarnings,
       ...(isAlone && !isBack && before ? forcedPinWarnings(view, spec, before) : []),
-      ...(isAlone && !isBack && before ? lostGuardWarnings(before, spec) : []),
+      ...(isAlone && !isBack && before ? admitLostGuards(view, before, spec) : []),
       ...serviceLabelWarnings(spec),
       ...(isAlone ? privatePortWarnings(spec) : []),
       ...(row ? [] : newJobWarnings(spec)),
       // A plan names them itself.
       ...(parts.declaresPolicy === undefined ? dormantLabelsOf(spec).map(dormantLabelWarning) : []),
-      ...(before ? changeWarnings(before, spec, request.kind === 'rollback') : []),
+      ...kept.map((guards) => `the rollback keeps ${guards}`),
       ...olderNodeWarnings(view, spec),
       ...proxyRestartWarnings(view, spec),
       ...shareWarnings(view, spec),

@@ -4,6 +4,7 @@ import {
   LoginLabel,
   GuardLabel,
   labelError,
+  OpenLabel,
   ProbeLabel,
   RouteLabel,
   RuleLabel,
@@ -34,6 +35,9 @@ import { routesOf } from '../../../common/pure/service-routes.ts';
 import { routeLabel, labelsByRoute, inRoute } from '../../../common/pure/route-names.ts';
 import { ruleLabelsOf } from '../../specs/rule-labels.ts';
 import { checkRedirectLoops } from '../../specs/redirect-loops.ts';
+import { isOpenOnPurpose } from '../../specs/access-guards.ts';
+import { lostGuardsText, opens, successions } from '../../specs/lost-guards.ts';
+import { hasFeature } from '../../store/levels.ts';
 import { newLogins, loginService, loginFault } from '../../specs/forward-auth.ts';
 
 /**
@@ -112,6 +116,23 @@ export function checkLogins(view: StoreView, spec: ServiceSpec, before?: Service
     const fault = loginFault(login, target);
     if (fault) throw labelError(`label ${routeLabel(LoginLabel.forwardAuth, name)}: ${fault}`);
   }
+}
+
+/**
+ * Returns a warning for each protection that the update of a single service removes. Docker's clients cannot answer a question.
+ *
+ * @throws ShoalError `invalidSpec {field}` if the update lets more visitors in, and the route does not say that it is open
+ */
+export function admitLostGuards(view: StoreView, before: ServiceSpec, spec: ServiceSpec): string[] {
+  const texts = successions(before, spec).flatMap(([was, is]) => {
+    const text = lostGuardsText(was, is);
+    if (opens([was, is]) && !isOpenOnPurpose(spec, is) && hasFeature(view, 'openRoutes'))
+      throw labelError(
+        `this update ${text}. If that is on purpose, add the label ${routeLabel(OpenLabel.open, is.name)}=true`,
+      );
+    return text ? `this ${text}` : [];
+  });
+  return [...new Set(texts)];
 }
 
 /**

@@ -6,6 +6,7 @@ import { encodeServiceSpec, newHttpRoute, newServiceSpec } from '../../../proto/
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { requestedRollback, silentStatus } from '../../orchestrator/update/update-status.ts';
+import { withOwnGuards } from '../../specs/kept-guards.ts';
 import { previousRevision } from '../../specs/previous-revision.ts';
 import { deleteFacetOp, putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -42,7 +43,7 @@ export function updateWrite(
 
 export function previousSpec(row: ServiceRow): ServiceSpec {
   const previous = previousRevision(row);
-  if (previous !== undefined) return previous.spec;
+  if (previous !== undefined) return withOwnGuards(previous.spec, row.current.spec);
   throw new ShoalError('failedPrecondition', 'service does not have a previous spec', {
     fields: { service: row.id },
   });

@@ -1,8 +1,12 @@
-// Refuses a release after which a route's login service could not be asked, and warns of an unsafe login.
-import { LoginLabel } from '../../../common/pure/labels.ts';
+// Refuses a release after which a route's login service could not be asked, or would get passwords in clear.
+import { LoginLabel, RouteLabel } from '../../../common/pure/labels.ts';
 import { routeLabel } from '../../../common/pure/route-names.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
-import { RouteTls, type ForwardAuth } from '../../../proto/gen/specs.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { untriedLogins } from '../../releases/guards.ts';
+import { labelledRoutes } from '../../specs/kept-guards.ts';
+import type { StoreView } from '../../store/view.ts';
+import { RouteTls, type ForwardAuth, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import {
   turnedOffText,
   isTurnedOff,
@@ -10,6 +14,7 @@ import {
   loginService,
   newLogins,
 } from '../../specs/forward-auth.ts';
+import { continuedRoutes } from '../../specs/lost-guards.ts';
 import { stackOf } from '../../specs/stack.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
@@ -53,23 +58,55 @@ function orphanText(
   );
 }
 
-export function warnOfUnsafeLogins(draft: PlanDraft, members: readonly ServicePlan[]): void {
+/** A site gets its first login at the start of the release, and answers 503 until a new login service runs. */
+export function withLoginWaits(members: readonly ServicePlan[]): readonly ServicePlan[] {
+  const created = members.flatMap(({ action, spec }) => (action === 'create' ? spec.name : []));
+  return members.map((one) => {
+    const waits = continuedRoutes(routesOf(one.before?.current.spec), routesOf(one.spec)).some(
+      ([was, is]) =>
+        !was.guards?.forwardAuth && created.includes(is.guards?.forwardAuth?.service ?? ''),
+    );
+    return waits ? { ...one, downtime: 'brief' } : one;
+  });
+}
+
+/** A deploy must prove a login that a failed release has kept, even if no spec changes. */
+export function hasTriedLogins(
+  { stack }: PlanDraft,
+  stored: StoreView,
+  members: readonly ServicePlan[],
+): boolean {
+  const row = stored.row(Table.stacks, stack);
+  return members.every(({ spec }) => untriedLogins(stored, row, spec).length === 0);
+}
+
+/** Refuses a deploy that newly serves a login's pages in clear on the host of a site with TLS. */
+export function checkLoginPages(
+  draft: PlanDraft,
+  stored: StoreView,
+  members: readonly ServicePlan[],
+  kind: 'deploy' | 'rollback',
+): void {
   for (const { name: Service, spec, before } of members) {
-    const added = newLogins(spec, before?.current.spec);
-    for (const route of routesOf(spec)) {
-      const login = route.guards?.forwardAuth;
-      if (login === undefined) continue;
-      const isOwn = login.service === spec.name && login.port === route.port;
-      if (isOwn && added.some(({ name }) => name === route.name)) {
-        const Message = `forward_auth names the service itself, so everybody gets in unless GET ${login.path} refuses visitors who are not logged in`;
-        draft.warnings.push({ Service, Message });
-      }
-      if (route.tls === RouteTls.off || login.service === spec.name) continue;
-      for (const page of routesOf(loginService(draft.view, login)?.current.spec)) {
-        const host = page.hosts.find((one) => route.hosts.includes(one));
-        const Message = `the route ${host}${page.path} of its login service ${login.service} has no TLS, so passwords can travel over plain HTTP: set tls there too`;
-        if (host && page.tls === RouteTls.off) draft.warnings.push({ Service, Message });
-      }
-    }
+    const known = before ? clearPages(stored, before.current.spec) : [];
+    for (const Message of clearPages(draft.view, spec))
+      (kind === 'deploy' && !known.includes(Message) ? draft.errors : draft.warnings).push({
+        Service,
+        Message,
+      });
   }
+}
+
+function clearPages(view: StoreView, spec: ServiceSpec): readonly string[] {
+  return routesOf(spec).flatMap(({ guards, hosts, tls }) => {
+    const target = guards?.forwardAuth && loginService(view, guards.forwardAuth)?.current.spec;
+    return (target && tls !== RouteTls.off ? labelledRoutes(target) : []).flatMap(
+      ({ route, labels }) => {
+        const host = route.hosts.find((one) => hosts.includes(one));
+        return host && route.tls === RouteTls.off && !labels.has(RouteLabel.tls)
+          ? `the route ${host}${route.path} of its login service ${target?.name} has no TLS, so passwords can travel over plain HTTP: set tls there too`
+          : [];
+      },
+    );
+  });
 }

@@ -1,6 +1,6 @@
-import { restrictsAccess, routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
-import { NodeAvailability, type HttpRoute } from '../../../proto/gen/specs.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeList } from '../../specs/path-warning.ts';
 import { isPublished } from '../../specs/paths.ts';
 import { portWarning } from '../../specs/port-warning.ts';
@@ -34,7 +34,7 @@ export function warnOfFailingVisits(
         status.state === NodeState.nodeDown && spec.availability !== NodeAvailability.drain,
     );
   if (!updatesSite || down.length === 0) return;
-  const Message = `a node that is down does not learn of new tasks, so requests that still reach ${nodeList(down)} can fail after this release: see "shoal status"`;
+  const Message = `a node that is down does not learn of new tasks and guards, so requests that still reach ${nodeList(down)} can fail, or meet the old guards, after this release: see "shoal status"`;
   draft.warnings.push({ Message });
 }
 
@@ -64,26 +64,5 @@ export function warnOfCutRequests(draft: PlanDraft, members: readonly ServicePla
       "its update waits for open requests only as long as stop_grace_period, which is shorter than its route's timeout";
     if (isLonger && (downtime !== 'none' || graceNs !== undefined))
       draft.warnings.push({ Service: name, Message });
-  }
-}
-
-/** A guard covers only its own route's hosts, although another route leads to the same pages. */
-export function warnOfBypassedGuards(draft: PlanDraft, members: readonly ServicePlan[]): void {
-  for (const { name, spec } of members) {
-    const routes = routesOf(spec).filter(({ stripPath }) => !stripPath);
-    for (const route of routes.filter(({ guards }) => guards)) {
-      const { port, path } = route;
-      const isGuarded = (one: HttpRoute): boolean =>
-        restrictsAccess(route) ? restrictsAccess(one) : one.guards !== undefined;
-      const covered = routes.flatMap((one) =>
-        isGuarded(one) && one.path === path ? one.hosts : [],
-      );
-      const host = routes
-        .filter((one) => !isGuarded(one) && one.port === port && path.startsWith(one.path))
-        .flatMap(({ hosts }) => hosts)
-        .find((one) => !covered.includes(one));
-      const Message = `${host}${path} reaches port ${port} without the guards that another route has for that path`;
-      if (host) draft.warnings.push({ Service: name, Message });
-    }
   }
 }

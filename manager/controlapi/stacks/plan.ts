@@ -46,7 +46,6 @@ import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
 import { warnOfIdleLabels } from './plan-labels.ts';
 import { warnOfSleepers } from './plan-sleep.ts';
 import {
-  warnOfBypassedGuards,
   warnOfCutRequests,
   warnOfFailingVisits,
   warnOfUntriedRemovals,
@@ -69,7 +68,12 @@ import { withPlannedPorts } from './plan-ports.ts';
 import { checkHeirs, withMovedRoutes } from './plan-routes.ts';
 import { recordedDependencies } from '../../specs/compose-dependencies.ts';
 import { warnOfBorrowedNames } from './plan-names.ts';
-import { checkLoginServices, warnOfUnsafeLogins } from './plan-logins.ts';
+import {
+  checkLoginPages,
+  checkLoginServices,
+  hasTriedLogins,
+  withLoginWaits,
+} from './plan-logins.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -94,6 +98,8 @@ export interface Goal {
   readonly isAlone?: boolean;
   readonly expires?: boolean;
   readonly data?: DataRollback;
+  /** Says which guards a rollback keeps. */
+  readonly keptGuards?: string | undefined;
 }
 
 /** A plan with what is needed to stage its release. */
@@ -209,8 +215,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   warnOfIdleLabels(draft, members);
   warnOfBorrowedNames(draft, members, goal.declared ?? []);
   warnOfSleepers(draft, members);
-  warnOfBypassedGuards(draft, members);
-  warnOfUnsafeLogins(draft, members);
+  checkLoginPages(draft, stored, members, kind);
   warnOfCutRequests(draft, members);
   checkVariableChanges(context, members, expires);
   warnOfFailingVisits(draft, stored, members);
@@ -221,19 +226,20 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const isWorking = checkUnchanged(context, members);
   const EmptyVolumes = emptyVolumes(context, members, outcomes, HostPaths);
   const Standbys = planStandbys(draft, members, outcomes);
-  const [{ copy }, old] = [draft, copyOf(stored, draft.stack)];
+  const { copy } = draft;
+  const isSame = services.every(({ action }) => action === 'unchanged' || action === 'orphan');
+  // A rollback that has nothing else to do must not look like a success.
+  if (goal.keptGuards)
+    (isSame && !goal.data ? draft.errors : draft.warnings).push({ Message: goal.keptGuards });
   const plan = {
     Stack: draft.stack,
     Basis: basisOf(stored, draft.stack, context),
     Unchanged:
       isWorking &&
-      hasRecordedOrder(context, members) &&
+      isSame &&
       goal.data === undefined &&
-      (!copy || (copy.allowed.length === old?.allowed.length && copy.isClosed === old.isClosed)) &&
       Standbys.every(isSettledStandby) &&
-      draft.errors.length + draft.creates.length === 0 &&
-      currentRelease(stored.row(Table.stacks, draft.stack)) !== undefined &&
-      services.every(({ action }) => action === 'unchanged' || action === 'orphan'),
+      isRecorded(context, members),
     Services: placed.map((service) =>
       shown(withConversionStop(service, Standbys), outcomes.get(service.name)),
     ),
@@ -267,7 +273,7 @@ function planServices(
     .filter(({ current }) => goal.isAlone !== true && !names.has(current.spec.name.toLowerCase()))
     .map((row) => planOther(draft.stack, row, goal));
   const handovers = new Handovers(draft, stored, absent);
-  const members = withMovedRoutes(stored, planMembers(context, wanted, handovers));
+  const members = withLoginWaits(withMovedRoutes(stored, planMembers(context, wanted, handovers)));
   const { others } = handovers;
   // A data rollback stops every service.
   handovers.passRoutes(
@@ -281,6 +287,20 @@ function planServices(
   );
   checkHeirs(draft, stored, members, others);
   return { members, others };
+}
+
+/** True if the stack's current release has all that the plan would store besides the specs. */
+function isRecorded(context: PlanContext, members: readonly ServicePlan[]): boolean {
+  const { draft, stored } = context;
+  const { copy } = draft;
+  const old = copyOf(stored, draft.stack);
+  return (
+    hasRecordedOrder(context, members) &&
+    hasTriedLogins(draft, stored, members) &&
+    (!copy || (copy.allowed.length === old?.allowed.length && copy.isClosed === old.isClosed)) &&
+    draft.errors.length + draft.creates.length === 0 &&
+    currentRelease(stored.row(Table.stacks, draft.stack)) !== undefined
+  );
 }
 
 /** A new `depends_on` changes no spec, but the nodes learn of it only through a release. */

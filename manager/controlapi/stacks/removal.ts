@@ -55,6 +55,7 @@ import { keptObjectOps } from './kept-objects.ts';
 import { purgeLogs } from './purge-logs.ts';
 import { endMaintenance } from '../routes/maintenance.ts';
 import { maintenanceOf } from '../../specs/routes.ts';
+import { restrictsAccess, routesOf } from '../../../common/pure/service-routes.ts';
 import { newLogins } from '../../specs/forward-auth.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 
@@ -125,8 +126,7 @@ export async function removeStack(
         () => true,
         (error: unknown) => noteKept(Warnings, what, withoutUsers(caller, error)),
       );
-    const all = [...services, ...oneOffsOfStack(view, stack)];
-    await Promise.all(all.map(({ id }) => lock.write((now) => removeServiceChange(now, id))));
+    await removeServices(lock, [...services, ...oneOffsOfStack(view, stack)]);
     if (withVolumes && maintenanceOf(view, stack))
       await lock.write((now) => endMaintenance(now, stack) ?? stagingChange([]));
     if (withVolumes && hasFeature(view, 'keptLogs'))
@@ -164,6 +164,13 @@ export async function removeStack(
     return { Services, RemovedVolumes, KeptVolumes, Warnings, Interrupted, LostLogin };
   };
   return await lock.hold(prepare, work, submitAnyway);
+}
+
+/** A guarded path goes last, because the route above it would serve it. */
+async function removeServices(lock: StackLock, all: readonly ServiceRow[]): Promise<void> {
+  const guarded = all.filter(({ current }) => routesOf(current.spec).some(restrictsAccess));
+  for (const some of [all.filter((one) => !guarded.includes(one)), guarded])
+    await Promise.all(some.map(({ id }) => lock.write((now) => removeServiceChange(now, id))));
 }
 
 /** Names the sites that ask one of the `removed` services. A stack token does not learn their names. */

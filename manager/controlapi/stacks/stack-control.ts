@@ -73,6 +73,7 @@ import { whyUnstoppable, lastCommitted, swapText } from '../../releases/data-rol
 import { deletionDraft } from '../../releases/checkpoints/retention.ts';
 import { freshView } from '../fresh-view.ts';
 import { releaseActivities } from './activities.ts';
+import { withPresentGuards } from './rollback-guards.ts';
 import { renewalChange } from './renewal.ts';
 import { withVersionQuestions } from './plan-versions.ts';
 import { foreignNameMask } from '../limits/masks.ts';
@@ -257,7 +258,12 @@ export class StackControl implements StackApi {
     const mayBeHeld = !!data || (!!row?.releases.hold && caller.context.role === 'admin');
     const target = rollbackTarget(staging.proposer.view, stack, row, { to, mayBeHeld });
     const goalOf = (context: PlanContext): Goal =>
-      data ? goalWithData(context, target, data, request) : goalWithoutData(context, target);
+      withPresentGuards(
+        context,
+        data ? goalWithData(context, target, data, request) : goalWithoutData(context, target),
+        target,
+        request.Answers,
+      );
     const nodes = this.#planner.nodes(caller.context);
     const options = { stack, runsJobs: false, accepted: request.HostPaths };
     const planned = await this.#planner.plan(staging, caller, options, goalOf);

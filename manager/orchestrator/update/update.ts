@@ -1,4 +1,5 @@
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
+import { withOwnGuards } from '../../specs/kept-guards.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { tasksOfSlotRow } from '../../volumes/rules/slots.ts';
@@ -203,7 +204,8 @@ function statusDraft(service: ServiceRow, { status, rollbackTo }: UpdatePlan): D
   const ops: Op[] = [putOp(lifecycle, { kind: 'serviceLifecycle', value })];
   if (rollbackTo !== undefined) {
     const spec = { table: Table.services, key: service.id, facet: Facet.spec };
-    ops.push(putOp(spec, { kind: 'serviceSpec', value: rollbackTo.spec }));
+    const restored = withOwnGuards(rollbackTo.spec, service.current.spec);
+    ops.push(putOp(spec, { kind: 'serviceSpec', value: restored }));
   }
   return {
     reason: isNote(status, service.lifecycle) ? 'update noted its traffic' : status.message,

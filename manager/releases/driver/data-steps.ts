@@ -34,6 +34,7 @@ import { noChange, type Scope } from './steps.ts';
 import { stepText, whyForbidden } from '../../../common/pure/database-versions.ts';
 import { databaseData, leavesDirectory, stepOf } from '../database-changes.ts';
 import { databasesToKeep } from '../kept-databases.ts';
+import { loginsToKeep } from '../kept-logins.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
 import type { Stage } from './stages.ts';
@@ -123,9 +124,12 @@ function unaskedSteps({ view, stack, release }: Scope): readonly Finding[] {
   });
 }
 
-/** Ends the rollback of the next database that keeps its new spec, and says so in the verdict. */
+/** Ends the rollback of the next database or login service that keeps its new spec, and says so in the verdict. */
 export function nextKeeping({ view, stack, release, nowMs }: Scope): Draft | undefined {
-  const [[kept], { failure }] = [databasesToKeep(view, stack, release, nowMs), release];
+  const { failure } = release;
+  const [kept] = [databasesToKeep, loginsToKeep].flatMap((find) =>
+    find(view, stack, release, nowMs),
+  );
   if (!kept || !failure) return undefined;
   const keptImages = new Map(release.keptImages);
   for (const { spec } of kept.parts)

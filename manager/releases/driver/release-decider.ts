@@ -7,7 +7,6 @@ import {
   StepState,
   Table,
   type Release,
-  type ReleaseFault,
 } from '../../../proto/gen/objects.ts';
 import { scanCost } from '../../orchestrator/slot/chunks.ts';
 import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
@@ -38,8 +37,6 @@ import {
   stackOf,
 } from '../../specs/stack.ts';
 import { verdictDraft } from '../verdict.ts';
-import { undoneGuardsText } from '../../specs/lost-guards.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import {
   noDecision,
@@ -74,7 +71,10 @@ import { copiesOn, nextExpiry } from '../checkpoints/retention.ts';
 import { frozenEvidence } from '../checkpoints/steps.ts';
 import { awaitData } from './data-rollback.ts';
 import { nextReturn } from './database-return.ts';
-import { routeHandovers } from './route-handover.ts';
+import { replacedLogins, routeHandovers } from './route-handover.ts';
+import { loginsInUse } from '../guards.ts';
+import { nextCovering, nextGuarding, nextOpening, withKeptGuards } from './guard-steps.ts';
+import { hasPassed, LoginTrials } from './login-trials.ts';
 import { withEffects } from '../checkpoints/advice.ts';
 import { unexitedJobs } from '../waiting.ts';
 import {
@@ -110,6 +110,7 @@ export class ReleaseDecider implements Decider {
   readonly #traffic: TrafficSource;
   /** By the name of the stack. */
   readonly #routes = new Map<string, RouteWatch>();
+  readonly #logins = new Map<string, LoginTrials>();
   readonly #rollbacks = new Map<string, RollbackProbes>();
 
   constructor(checks: Scope['checks'], traffic: TrafficSource, images?: ImageFetches) {
@@ -150,6 +151,7 @@ export class ReleaseDecider implements Decider {
     const name = key.slice(stackKey('').length);
     const stack = view.row(Table.stacks, name);
     if (this.#routes.get(name)?.releaseId !== activeRelease(stack)?.id) this.#routes.delete(name);
+    if (this.#logins.get(name)?.releaseId !== activeRelease(stack)?.id) this.#logins.delete(name);
     if (!this.#rollbacks.get(name)?.isFor(latestRelease(stack))) this.#rollbacks.delete(name);
     if (stack === undefined || isRestoring(view)) return noDecision;
     budget.spend(scanCost(view.rowsBy(Table.releaseParts, key).length));
@@ -169,6 +171,7 @@ export class ReleaseDecider implements Decider {
     const release = activeRelease(stack);
     if (release === undefined) {
       const chore =
+        nextCovering(view, stack) ??
         nextRecord(view, stack) ??
         nextCleanup(view, stack, nowMs) ??
         nextExpiry(view, stack, nowMs);
@@ -177,7 +180,10 @@ export class ReleaseDecider implements Decider {
       return typeof probing === 'object' ? probing : earlier(chore, probing);
     }
     const scope = { view, stack, release, nowMs, checks: this.#checks };
-    const first = nextReturn(scope) ?? nextExtension(scope, this.#images);
+    const first =
+      nextGuarding(scope, loginsInUse(view, stack.id)) ??
+      nextReturn(scope) ??
+      nextExtension(scope, this.#images);
     if (first !== undefined) return first;
     const probes = this.#probesOf(stack, release);
     if (release.state !== ReleaseState.releaseRunning) return rollBack(scope, now, probes);
@@ -196,7 +202,11 @@ export class ReleaseDecider implements Decider {
       awaitData,
       fillCopy,
     ];
-    return firstOpen(scope, stages) ?? advance(scope, now, probes, routes);
+    const logins = this.#logins.getOrInsertComputed(
+      stack.id,
+      () => new LoginTrials(release.id, this.#traffic.startProbe),
+    );
+    return firstOpen(scope, stages) ?? advance(scope, now, { probes, logins, routes });
   }
 
   #probesOf({ id }: StackRow, release: Release): RollbackProbes {
@@ -270,14 +280,26 @@ function awaitProbes(
   return { reason: 'release staging', reads: [readReleases(stack)], claims: [], ops };
 }
 
-function advance(scope: Scope, now: DecideTime, probes: RollbackProbes, routes?: RouteWatch): Next {
+interface Watches {
+  readonly probes: RollbackProbes;
+  readonly logins: LoginTrials;
+  readonly routes: RouteWatch | undefined;
+}
+
+function advance(scope: Scope, now: DecideTime, { probes, logins, routes }: Watches): Next {
   const { view, stack, release, nowMs } = scope;
 
   const all = progressOf(view, release, nowMs);
   const open = all.filter((progress) => !isSettled(progress));
   const deadline = deadlineOf(view, release, all, nowMs);
   const deadlineMs = Math.min(deadline.atMs(), ...open.map(deadline.atMs));
-  const ofRoutes = routes?.evidence({ view, release, now }, all) ?? [];
+  const untried = logins.poll(scope, all, now);
+  const switching = nextGuarding(scope, (login) => hasPassed(untried, login));
+  if (switching !== undefined) return switching;
+  const ofRoutes =
+    untried.length > 0
+      ? untried.map(({ evidence }) => evidence)
+      : (routes?.evidence({ view, release, now }, all) ?? []);
   const verdict = verdictOf(
     [
       ...evidenceOf(open, deadline),
@@ -288,18 +310,23 @@ function advance(scope: Scope, now: DecideTime, probes: RollbackProbes, routes?:
   );
   if (verdict.outcome === 'fail') return failing(scope, verdict.cause, all);
   if (verdict.outcome === 'succeed') {
-    const results = routes ? { probed: routes.probed(release) } : probes.poll(view, now.nowMs);
+    const opening = nextOpening(scope);
+    if (opening !== undefined) return opening;
+    const results = routes
+      ? { probed: logins.withResults(routes.probed(release)) }
+      : probes.poll(view, now.nowMs);
     if (results === undefined) return nowMs + routePollMs;
     const tally = releaseTally(all);
     return succeed({ ...scope, release: { ...release, tally, ...results } });
   }
   if (verdict.cause.kind !== 'unready') return nowMs + routePollMs;
-  const { draft, refused } = firstAdmitted(open, (part) => forwardStep(scope, part));
+  const due = open.filter(({ part }) => !untried.some(({ waiting }) => waiting === part));
+  const { draft, refused } = firstAdmitted(due, (part) => forwardStep(scope, part));
   if (draft !== undefined) return nextSharedHomes(view, release, nowMs) ?? draft;
   // A service that is written later may give up the port or route that this one needs.
   const mayResolve = open.some(({ condition, awaits }) => !condition && awaits) && isStarting(open);
   if (refused === undefined || (mayResolve && isCollision(refused.error)))
-    return wakeAtMs(open, deadlineMs, nowMs);
+    return wakeAtMs(open, untried.length > 0 ? nowMs + routePollMs : deadlineMs, nowMs);
   const { name } = refused.part.spec;
   return judge(scope, fatal(`${name} cannot be released: ${errorText(refused.error)}`, name), all);
 }
@@ -335,19 +362,29 @@ function wakeAtMs(all: readonly PartProgress[], deadlineMs: number, nowMs: numbe
   );
 }
 
-/** Prunes in the same change set, so that the verdict is never ahead of the cluster. */
-function succeed({ view, stack, release, nowMs }: Scope): Draft {
-  const pruned = partsOf(view, release).flatMap((part) => {
+function succeed(scope: Scope): Draft {
+  const { view, release, nowMs } = scope;
+  const ended = { ...release, state: ReleaseState.releaseSucceeded, endedAtMs: nowMs };
+  return conclude(scope, ended, partsOf(view, release));
+}
+
+/** Stores the verdict, and prunes those of `parts` that the release removes in the same change set, so that the verdict is never ahead of the cluster. */
+function conclude(
+  { view, stack, release }: Scope,
+  ended: Release,
+  parts: readonly PartRow[],
+): Draft {
+  const pruned = parts.flatMap((part) => {
     const row = part.spec.action === PartAction.partRemove ? serviceOfPart(view, part) : undefined;
     return row?.id === part.spec.serviceId ? { part, ...removeServiceChange(view, row.id) } : [];
   });
-  const ended = { ...release, state: ReleaseState.releaseSucceeded, endedAtMs: nowMs };
   const verdict = verdictDraft(
     stack,
     ended,
     pruned.map(({ part }) => part.spec.name),
   );
-  const all = [verdict, ...pruned, ...routeHandovers(view, release)];
+  const outgoing = new Set(pruned.map(({ part }) => part.spec.serviceId));
+  const all = [verdict, ...pruned, ...routeHandovers(view, release, outgoing)];
   return {
     reason: verdict.reason,
     reads: [...all.flatMap(({ reads }) => reads), ...partsOf(view, release).map(readStep)],
@@ -403,27 +440,16 @@ function rollBack(scope: Scope, now: DecideTime, probes: RollbackProbes): Next {
           state: ReleaseState.releaseRollbackFailed,
           rollbackFailure: result.cause.fault,
         }
-      : {
-          ...release,
-          state: ReleaseState.releaseRolledBack,
-          failure: withUndoneGuards(release.failure, parts),
-        };
-  const last = { ...ended, ...results, endedAtMs: nowMs, checkpoint: withEffects(view, release) };
-  const verdict = verdictDraft(stack, withFinalTally(last, all));
-  return { ...verdict, reads: [...verdict.reads, ...partsOf(view, release).map(readStep)] };
-}
-
-/** Adds the protection that the rollback has undone, because a failed release's parts are not kept. */
-function withUndoneGuards(
-  fault: ReleaseFault | undefined,
-  parts: readonly PartRow[],
-): ReleaseFault | undefined {
-  const undone = parts
-    .filter(({ step }) => step?.state === StepState.stepRestored)
-    .flatMap(({ spec, before }) => undoneGuardsText(spec.service, before) ?? []);
-  if (fault === undefined || undone.length === 0) return fault;
-  // The cause may quote a task's output, which must come last.
-  return { ...fault, cause: `${shortList(undone)}; ${fault.cause}` };
+      : { ...release, state: ReleaseState.releaseRolledBack };
+  const failure = withKeptGuards(view, stack, release);
+  const last = {
+    ...ended,
+    ...results,
+    failure,
+    endedAtMs: nowMs,
+    checkpoint: withEffects(view, release),
+  };
+  return conclude(scope, withFinalTally(last, all), replacedLogins(view, stack.id, release));
 }
 
 /** Removes the next service that the release has added, dependents first. */

@@ -16,10 +16,9 @@ import { slowPageMs } from '../../orchestrator/verdict/verdict.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 import { repeats, servesTraffic } from '../../specs/serving.ts';
-import { loginProbe, isGoodStatus, probeOf } from '../../specs/route-probe.ts';
+import { isGoodStatus, probeOf } from '../../specs/route-probe.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
-import { isAsleep } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { PartRow } from '../../store/tables/stacks.ts';
 import { isLive } from '../../store/task-state.ts';
@@ -47,7 +46,7 @@ import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../../specs/s
 import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
 import { routeLabel } from '../../../common/pure/route-names.ts';
 import { commonHosts, formerRoute } from '../../specs/routes.ts';
-import { newLogins, loginService, isTurnedOff } from '../../specs/forward-auth.ts';
+import { isTurnedOff } from '../../specs/forward-auth.ts';
 
 interface Moment {
   readonly view: StoreView;
@@ -77,8 +76,6 @@ export class RouteWatch {
   readonly #visitors = new Map<string, Sample>();
   readonly #before = new Map<string, RouteTrial>();
   readonly #after = new Map<string, RouteTrial>();
-  /** The probes of the login services that the release introduces. */
-  readonly #logins = new Map<string, RouteTrial>();
   #settledAtMs: number | undefined;
 
   constructor(source: TrafficSource, moment: Moment) {
@@ -109,15 +106,12 @@ export class RouteWatch {
   /** The results of the probes so far. */
   probed({ probed }: Release): readonly ProbedRoute[] {
     const stored = new Map(probed.map((one) => [keyOf(one.service, one.route), one.before]));
-    const keys = [...this.#before.keys(), ...this.#after.keys(), ...this.#logins.keys()];
+    const keys = [...this.#before.keys(), ...this.#after.keys()];
     return [...new Set(keys)].flatMap((key) => {
       const [service = '', route = ''] = key.split('/');
       const before = stored.get(key) ?? this.#before.get(key)?.status ?? 0;
       const after = this.#after.get(key)?.status ?? 0;
-      const login = this.#logins.get(key)?.status ?? 0;
-      return before + after + login === 0
-        ? []
-        : newProbedRoute({ service, route, before, after, login });
+      return before + after === 0 ? [] : newProbedRoute({ service, route, before, after });
     });
   }
 
@@ -141,20 +135,18 @@ export class RouteWatch {
       this.#settledAtMs = undefined;
       return [];
     }
-    // A service that is turned off explains failed requests, but not a login service that does not answer.
-    const expectsFailures = all.some(({ part }) => turnsOff(moment.view, part));
-    if (expectsFailures && open.length > 0) return [];
+    // A service that is turned off explains failed requests.
+    if (all.some(({ part }) => turnsOff(moment.view, part))) return [];
     this.#settledAtMs ??= moment.now.nowMs;
     return sitesOf(moment).flatMap((site) => {
       if (site.changed.length === 0) return [];
       if (open.length > 0) return this.#withDisturbances(site, ofHeldTask(site));
       const seen = routesOf(site.service.current.spec).flatMap((config) => {
         const route = { ...site, config };
-        const found = [this.#ofLogin(route)];
-        if (!expectsFailures) found.push(this.#ofVisitors(route), this.#ofProbes(route));
+        const found = [this.#ofVisitors(route), this.#ofProbes(route)];
         return found.flatMap((one) => (one ? { ...one, route: config.name } : []));
       });
-      return expectsFailures && seen.length === 0 ? [] : this.#withDisturbances(site, seen);
+      return this.#withDisturbances(site, seen);
     });
   }
 
@@ -235,27 +227,6 @@ export class RouteWatch {
       };
     // The trial goes on until a probe passes, so time proves the fault. A page that hangs allows only few probes.
     return { latest: allFailed(fewRequests), cause };
-  }
-
-  /** A login service that a route newly asks must answer. Any status counts, because the probe is about no real request. */
-  #ofLogin(route: Route): Observation | undefined {
-    const { view, part, service, config, now } = route;
-    const added = part.step ? newLogins(service.current.spec, part.before) : [];
-    const login = added.find(({ name }) => name === config.name)?.login;
-    if (login === undefined || isTurnedOff(service)) return undefined;
-    const cause = `${routeTitle(config.name)} of ${part.spec.name} cannot reach its login service ${login.service} on port ${login.port}`;
-    const target = loginService(view, login);
-    const failing = { latest: allFailed(fewRequests), cause };
-    if (target === undefined) return failing;
-    if (!view.tasksOfService(target.id).some(servesTraffic))
-      return isAsleep(target) ? undefined : failing;
-    const key = keyOf(part.spec.name, config.name);
-    const probe = loginProbe(config, login, target.current.spec);
-    const trial = this.#logins.get(key) ?? new RouteTrial(probe, this.#source.startProbe);
-    this.#logins.set(key, trial);
-    if (!trial.poll(view, target, now.nowMs, true) || trial.status) return undefined;
-    if (trial.status === 0) return failing;
-    return { kind: 'probe', forMs: this.#settledMs(route), hasWorked: true, cause };
   }
 
   /** Returns the route's trial, and begins one if the route has too few visitors, was tried before, or moves to another service. */

@@ -31,6 +31,7 @@ import { admitService, type AdmissionParts } from '../../controlapi/services/adm
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { VerbLabel } from '../../../common/pure/labels.ts';
 import { withTried } from '../updates/checks.ts';
+import { loginsInUse, withHeldGuards, withNewGuards } from '../guards.ts';
 import { returnOps } from '../returnable.ts';
 import { outgoingIds } from './route-handover.ts';
 
@@ -47,17 +48,18 @@ export interface Scope {
 /** The next step that gives a part's service its new spec. @throws ShoalError if that is not admitted */
 export function forwardStep(scope: Scope, part: PartRow): Draft {
   const { view, release } = scope;
-  const { action, service: spec, serviceId } = part.spec;
-  if (spec === undefined) throw new ShoalError('corrupt', 'the release has no spec for it');
+  const { action, service, serviceId } = part.spec;
+  if (service === undefined) throw new ShoalError('corrupt', 'the release has no spec for it');
+  const spec = withHeldGuards(view, release, part, service);
   for (const old of predecessorsOf(partsOf(view, release), part)) {
     const leaving = old.step === undefined ? serviceOfPart(view, old) : undefined;
     if (leaving === undefined || old.before === undefined) continue;
-    const removal = removeServiceChange(view, untouched(leaving, old.before).id);
+    const removal = removeServiceChange(view, untouched(scope, leaving, old.before).id);
     return stepOf(scope, old, removal, StepState.stepRemoved);
   }
   const row = serviceOfPart(view, part);
   const isNew = part.before === undefined || part.step?.state === StepState.stepRemoved;
-  const present = isNew ? undefined : untouched(row, part.before);
+  const present = isNew ? undefined : untouched(scope, row, part.before);
   if (present !== undefined && action === PartAction.partReplace)
     return stepOf(scope, part, removeServiceChange(view, present.id), StepState.stepRemoved);
   const request = present
@@ -90,16 +92,22 @@ function endHold(stack: StackRow, serviceId: string): readonly Op[] {
   return [putReleases(stack, { hold: { ...hold, serviceIds } })];
 }
 
-/** The plan and the caller's rights were checked against `before`. Only a change of the replicas does not outdate them. */
-function untouched(row: ServiceRow | undefined, before: ServiceSpec): ServiceRow {
+/** The plan and the caller's rights were checked against `before`. Only a change of the replicas, and the release's own guards, do not outdate them. */
+function untouched(
+  { view, release }: Scope,
+  row: ServiceRow | undefined,
+  before: ServiceSpec,
+): ServiceRow {
   if (row === undefined) throw new ShoalError('conflict', 'it was removed during the release');
-  if (isSameSpec({ ...row.current.spec, mode: before.mode }, before)) return row;
+  const guarded = (spec: ServiceSpec): ServiceSpec =>
+    withNewGuards(view, release, spec, { isReady: () => true });
+  if (isSameSpec(guarded({ ...row.current.spec, mode: before.mode }), guarded(before))) return row;
   const isStop = isStopped(row.current.spec) && !isStopped(before);
   const change = isStop ? 'stopped by a command' : 'updated by someone else';
   throw new ShoalError('conflict', `it was ${change} during the release`);
 }
 
-/** The next step that gives a part's service its old spec again. @throws ShoalError if that is not admitted */
+/** The next step that gives a part's service its old spec again, with the release's guards. @throws ShoalError if that is not admitted */
 export function restoringStep(scope: Scope, part: PartRow): Draft {
   const { view, release } = scope;
   const { before } = part;
@@ -111,7 +119,9 @@ export function restoringStep(scope: Scope, part: PartRow): Draft {
   if (row !== undefined && part.spec.action === PartAction.partReplace)
     return stepOf(scope, part, removeServiceChange(view, row.id), StepState.stepRemoved);
   const id = row?.id ?? asId<'service'>(placeholderId(0));
-  const spec = row ? keepingStop(before, row.current.spec) : before;
+  const isReady = loginsInUse(view, scope.stack.id);
+  const guarded = withNewGuards(view, release, before, { isReady });
+  const spec = row ? keepingStop(guarded, row.current.spec) : guarded;
   const change = admitService(view, { kind: 'restore', id, spec }, admissionOf(scope));
   const reason = reasonWith(
     row ? 'service rollback' : 'service create',

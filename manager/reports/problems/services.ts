@@ -14,7 +14,6 @@ import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { isPaused, isRollback } from '../../orchestrator/update/update-status.ts';
 import { updateHold } from '../../specs/dependencies.ts';
 import { latestRun } from '../../specs/job.ts';
-import { undoneGuardsText } from '../../specs/lost-guards.ts';
 import { dependenciesOf } from '../../store/dependency-label.ts';
 import { isActiveRun, isJobSpec } from '../../store/job.ts';
 import { isStopped, replicasOf } from '../../store/replicas.ts';
@@ -286,11 +285,9 @@ function troubledUpdate(scope: StuckScope): ServiceFinding | undefined {
   }
   if (failedVersion === 0 || clusterMs - startedAtMs > rollbackShownMs) return undefined;
   const text = fault || lastFailure(scope, (task) => task.revision.version === failedVersion).text;
-  const failed = scope.view.specRevision(service.id, failedVersion);
-  const undone = undoneGuardsText(failed?.spec, current.spec);
   return {
     kind: 'update-rolled-back',
-    cause: `the update of service ${name} was rolled back${undone ? ` (${undone})` : ''}${text}`,
+    cause: `the update of service ${name} was rolled back${text}`,
     remedy: `remove the cause and update the service again, or keep this version with "shoal service update ${name}"`,
     sinceMs: startedAtMs,
   };

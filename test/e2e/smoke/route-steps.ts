@@ -146,7 +146,9 @@ async function checkGuards(cluster: Cluster): Promise<void> {
     expect(await get(cluster, host, 'shop', 80, '-u', 'ann:right')).toBe('200');
     expect(await get(cluster, host, 'old')).toBe('308');
   }
-  await update('--label-rm=shoal.http.auth', '--label-rm=shoal.http.redirect-from');
+  const removal = ['--label-rm=shoal.http.auth', '--label-rm=shoal.http.redirect-from'];
+  await expect(update(...removal)).rejects.toThrow('add the label shoal.http.open=true');
+  await update(...removal, '--label-add=shoal.http.open=true');
   await manager.mustDocker('secret', 'rm', 'shop-users');
 }
 

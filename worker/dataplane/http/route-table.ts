@@ -7,7 +7,7 @@ import { PathMemory } from './path-memory.ts';
 import { RequestCounts } from './request-counts.ts';
 import { hasPathPrefix, lenientPath } from './request-path.ts';
 import { StickyCookie } from './sticky-cookie.ts';
-import { wildcardOf } from './wildcard.ts';
+import { wildcardOf } from '../../../common/pure/wildcard.ts';
 import { HeaderEdit } from './header-edit.ts';
 import { restrictsAccess } from '../../../common/pure/service-routes.ts';
 

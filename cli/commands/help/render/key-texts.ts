@@ -188,6 +188,11 @@ const access: KeyTexts = {
       "Lists the headers that the proxy copies from the login service's answer into the request, such as the user's name. The proxy removes a visitor's own copies of them, so list every header that your application believes.",
     example: routeWith('forward_auth: login:4180/', 'identity_headers: [X-Auth-Request-User]'),
   },
+  'route.open': {
+    about:
+      'Says that the route is open on purpose: its login service may admit a visitor without credentials to its path, and it may lead to pages that another route guards.',
+    example: routeWith('forward_auth: login:4180/', 'open: true'),
+  },
   'route.auth_only': {
     about:
       'Lets the proxy reach a login service that has no host name of its own. You need this key only if the sites that use the login service are in other stacks.',

@@ -77,7 +77,7 @@ export const questionTexts: readonly PlanQuestion[] = [
   ),
   planQuestion(
     'open/SERVICE',
-    'A route of the service, or a path of it, would lose its password, its login or its allow list. In a rollback, `--yes` is enough.',
+    'A route of the service, or a path of it, would lose its password, its login or its allow list, or another route would lead around one. A rollback keeps the present guards unless it gets this answer.',
   ),
   planQuestion(
     'close/SERVICE',

@@ -308,25 +308,31 @@ describe('a plan that takes protection from a route', () => {
     [
       { web: guarded },
       { web: routed({ tls: 'off' }) },
-      ['web: this removes the allow list, the rate limit and HTTPS from a.example'],
+      ['This release removes the allow list, the rate limit and HTTPS from a.example.'],
     ],
     [
       { web: routed({ allow }) },
       { site: routed() },
-      ['site: this removes the allow list from a.example'],
+      ['This release removes the allow list from a.example.'],
     ],
     [
       { web: routed(), admin: routed({ allow, path: '/admin' }) },
       { web: routed() },
-      ['web: this removes the allow list from a.example/admin'],
+      ['This release removes the allow list from a.example/admin.'],
+    ],
+    [
+      { web: guarded },
+      { web: routed({ allow, tls: 'internal' }) },
+      ['web: this removes the rate limit from a.example'],
     ],
     [{ web: routed() }, { web: guarded }, []],
     [{ web: guarded }, { web: {} }, []],
   ])('says so in words (%#)', async (before, after, expected) => {
     const rig = new ReleasesRig();
     await rig.deploy(before);
-    const { Warnings, Errors } = await rig.plan(after, { options: { Prune: true } });
-    expect(lines([...Errors, ...Warnings.filter(({ Service }) => Service)])).toEqual(expected);
+    const { Warnings, Errors, Questions } = await rig.plan(after, { options: { Prune: true } });
+    const notes = lines([...Errors, ...Warnings.filter(({ Service }) => Service)]);
+    expect([...notes, ...Questions.map(({ Text }) => Text)]).toEqual(expected);
   });
 });
 

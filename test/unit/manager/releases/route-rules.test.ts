@@ -25,7 +25,7 @@ const texts = (notes) => notes.map(({ Message }) => Message).join('\n');
 class Rig extends ReleasesRig {
   /** Port 5432 speaks no HTTP. */
   startProbe(_node, { probe }) {
-    return { outcome: { 5432: 0, 4180: 500, 4401: 401, 4404: 404 }[probe?.port] ?? 200 };
+    return { outcome: { 5432: 0, 4180: 500, 4181: 401, 4404: 404 }[probe?.port] ?? 200 };
   }
 
   get sets() {
@@ -290,10 +290,13 @@ describe('forward auth', () => {
 
   test('reaches a service without a route, and an older node gets no port', async () => {
     const rig = new Rig();
-    const web = routed([{ host: 'a.test', ...asking }, { host: 'b.test' }]);
+    const web = routed([
+      { host: 'a.test', ...asking },
+      { host: 'b.test', open: true },
+    ]);
     expect(await rig.deploy({ web, login: {} })).toMatchObject({
       State: 'succeeded',
-      Plan: { Warnings: [{ Message: expect.stringMatching(/^b.test. reaches port 80 without/) }] },
+      Plan: { Warnings: [] },
     });
     expect(rig.routeOf().guards.forwardAuth).toMatchObject({
       service: 'shop_login',
@@ -364,7 +367,7 @@ describe('forward auth', () => {
     );
   });
 
-  test('a release that introduces a service without HTTP is rolled back, and says so', async () => {
+  test('a release that introduces a service without HTTP is rolled back', async () => {
     const rig = new Rig();
     await rig.deploy({ ...site({}), login: {} });
     const release = await rig.deploy(project({ forward_auth: 'login:5432' }));
@@ -372,7 +375,6 @@ describe('forward auth', () => {
     expect(JSON.stringify(release)).toContain(
       'cannot reach its login service shop_login on port 5432',
     );
-    expect(JSON.stringify(release)).toContain('the rollback removes the login from a.test');
   });
 
   test.each([
@@ -387,14 +389,11 @@ describe('forward auth', () => {
     expect((await rig.deploy(site({ forward_auth: 'sso_login:4180' }))).State).toMatch(state);
   });
 
-  test('the plan warns of its removal, and closes a published port', async () => {
+  test('the plan closes a published port', async () => {
     const rig = new Rig();
     const ports = [{ target: 80, published: '8080' }];
     const { Plan } = await rig.deploy({ ...site(asking, { ports }), login: {} });
     expect(texts(Plan.Warnings)).toContain("port 8080 goes around the route's guards");
-    expect(texts((await rig.plan({ ...site({}), login: {} })).Warnings)).toContain(
-      'this removes the login from a.test',
-    );
   });
 
   test.each([
@@ -408,32 +407,18 @@ describe('forward auth', () => {
     expect(State).toBe(state);
   });
 
-  test('the plan warns of another route that has only a limit', async () => {
-    const warningsOf = async (keys) => {
-      const web = routed([
-        { host: 'a.test', ...asking },
-        { host: 'b.test', ...keys },
-      ]);
-      return texts((await new Rig().plan({ web, login: {} })).Warnings);
-    };
-    expect(await warningsOf({ rate_limit: '100/1s' })).toContain('b.test/ reaches port 80 without');
-    expect(await warningsOf(asking)).toBe('');
-  });
-
-  test('a plan and a rollback name an identity header that they drop', async () => {
+  test('a plan names an identity header that it drops', async () => {
     const rig = new Rig();
     const fewer = project({ identity_headers: ['x-forwarded-user'] });
     const text = 'removes the protection against a forged Remote-User from a.test';
     await rig.deploy(fewer);
     expect((await rig.deploy(project())).Plan.Warnings).toEqual([]);
     expect(texts((await rig.plan(fewer)).Warnings)).toBe(`this ${text}`);
-    expect(JSON.stringify(await rig.rollBack())).toContain(text);
   });
 
   test.each([
-    [4181, expect.stringMatching(/GET .a without credentials with status 200.*lets everybody in/)],
     [4404, expect.stringMatching(/status 404.*lets nobody in/)],
-    [4401, undefined],
+    [4181, undefined],
   ])('a deploy judges the answer of a new login service on port %i', async (port, warning) => {
     const { State, Services } = await new Rig().deploy(
       project({ forward_auth: `login:${port}/a` }),
@@ -444,18 +429,15 @@ describe('forward auth', () => {
     ]);
   });
 
-  test('the plan warns of a route that asks itself, and of a login page without TLS', async () => {
-    const warningsOf = async (services) => texts((await new Rig().plan(services)).Warnings);
-    const page = (keys) => routed({ host: 'a.test', path: '/oauth2', port: 4181, ...keys });
-    expect(await warningsOf(site({ forward_auth: 'web:80/' }))).toContain(
-      'names the service itself',
-    );
-    expect(await warningsOf(project({ tls: 'auto' }, page({})))).toContain(
+  test("the plan refuses a login page without the site's TLS", async () => {
+    const errorsOf = (keys) =>
+      new Rig().errorsOf(
+        project({ tls: 'auto' }, routed({ host: 'a.test', path: '/oauth2', port: 4181, ...keys })),
+      );
+    expect(await errorsOf({})).toContain(
       'the route a.test/oauth2 of its login service shop_login has no TLS',
     );
-    expect(await warningsOf(project({ tls: 'auto' }, page({ tls: 'auto' })))).not.toContain(
-      'no TLS',
-    );
+    for (const tls of ['auto', 'off']) expect(await errorsOf({ tls })).toBe('');
   });
 
   test('the plan explains a login service that has left the project', async () => {
@@ -464,22 +446,6 @@ describe('forward auth', () => {
     expect(await rig.errorsOf(site(asking))).toMatch(
       /login is no longer in the project.*shop_login$/,
     );
-  });
-
-  test('an update of the single service warns of its removal', async () => {
-    const rig = new Rig();
-    await rig.deploy({ ...site({ forward_auth: 'login:4181' }), login: {} });
-    const { id, current } = rig.named('web');
-    const labels = new Map(current.spec.labels);
-    labels.delete('shoal.http.forward-auth');
-    const { warnings } = await rig.api.updateService(
-      context,
-      id,
-      current.version,
-      { ...current.spec, labels },
-      { rollback: false },
-    );
-    expect(warnings).toContain('this removes the login from a.test');
   });
 
   test("the removal of its stack warns, and shows in the site's route", async () => {

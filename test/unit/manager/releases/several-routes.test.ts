@@ -180,32 +180,11 @@ test.each([
   expect(await rig.errorsOf(site([api]))).toBe('');
 });
 
-test('a plan warns and asks when a guarded path falls to the open route', async () => {
+test('a plan asks when a guarded path falls to the open route', async () => {
   const rig = new Rig();
   await rig.deploy(site([api, { ...api, path: '/admin', allow }]));
-  expect(await rig.plan(site(api))).toMatchObject({
-    Warnings: [{ Message: 'this removes the allow list from a.test/admin' }],
-    Questions: [
-      { ID: 'open/web', Text: expect.stringContaining('a.test/admin'), Consent: 'explicit' },
-    ],
-  });
-});
-
-test('--yes answers the rollback of a release that has added a guard', async () => {
-  const rig = new Rig();
-  await rig.deploy(site(api));
-  await rig.deploy(site({ ...api, allow }));
-  const { Plan } = await rig.api.stacks.rollBack(rig.caller, 'shop', { PlanOnly: true });
-  expect(Plan.Questions.map(({ ID, Consent }) => [ID, Consent])).toEqual([['open/web', undefined]]);
-});
-
-test('a plan warns when a further host reaches a guarded path', async () => {
-  const routes = [
-    { ...api, host: ['a.test', 'www.a.test'] },
-    { ...api, path: '/admin', allow },
-  ];
-  expect((await new Rig().plan(site(routes))).Warnings).toMatchObject([
-    { Message: expect.stringMatching(/^www.a.test\/admin reaches/) },
+  expect((await rig.plan(site(api))).Questions).toEqual([
+    { ID: 'open/web', Text: expect.stringContaining('a.test/admin'), Consent: 'explicit' },
   ]);
 });
 
