@@ -21,9 +21,9 @@ export class Visitor {
   readonly #world: World;
   readonly #net: Net;
 
-  constructor(world: World) {
+  constructor(world: World, address = '203.0.113.1') {
     this.#world = world;
-    this.#net = world.network.host('visitor', ['203.0.113.1']);
+    this.#net = world.network.host(`visitor ${address}`, [address]);
   }
 
   /** Connects to `port` of the machine at `address`, sends `request` and reads the answer. */

@@ -246,7 +246,7 @@ export class Programs {
     if (role === 'db') await this.#listen(process, 5432, (text) => this.#insert(process, text));
     if (variable('CONSOLE')) process.ports.push(81);
     if (role === 'web' && variable('DEFECT') !== 'deaf')
-      await this.#listen(process, 80, async () => this.#page(process));
+      await this.#listen(process, 80, async (text) => this.#page(process, text));
     process.isServing = variable('DEFECT') === '';
     if (container.health !== 'none') await this.#check(process, sleep);
   }
@@ -293,10 +293,11 @@ export class Programs {
     return undefined;
   }
 
-  #page({ node: host, stack, container }: Process): string {
+  #page({ node: host, stack, container }: Process, request = ''): string {
     const variable = (name: string) => variableOf(container.body.Env, name);
     if (variable('DEFECT') === 'errors') return response(500, 'defect');
-    if (variable('REFUSES') !== '') return response(401, 'refused');
+    const hasSession = request.includes(`session=${variable('REFUSES')}`);
+    if (variable('REFUSES') !== '' && !hasSession) return response(401, 'refused');
     if (variable('DATABASE') !== '') {
       const server = this.#servers(stack, 'db').find(({ node }) => !node.processes.isPaused);
       if (server?.container.stuck) server.foundFrozenMs = this.#world.clock.nowMs();

@@ -41,6 +41,7 @@ const options = Object.fromEntries([
   ['keep-volumes', { type: 'boolean' }],
   ['allow', { type: 'string', multiple: true }],
   ['timeout', { type: 'string' }],
+  ['accept', { type: 'string', multiple: true }],
   ...[
     'expires',
     'availability',

@@ -157,6 +157,8 @@ export class Daemon {
     run: (command, signal) => this.life.hold(this.#parts.node.kernel.run(command, signal)),
   };
   readonly #proxy: PublishedPorts;
+  /** Only if the managers serve certificates and the users of routes. */
+  readonly #certificates: ProxyClient | undefined;
   readonly #serviceNames: ServiceNames;
   readonly #warnings: NodeWarnings | undefined;
   #starting: Promise<void> | undefined;
@@ -190,6 +192,7 @@ export class Daemon {
       this.endpoints = taskIds;
     });
     this.#proxy = this.#planted.publishedPorts(proxy);
+    this.#certificates = this.#planted.managerParts.https && client;
     const watched = { ...parts, disk: this.#disk, clock: this.clock, log: this.#log };
     this.#warnings = watchWarnings(watched, () => this.#roles, this.#failed);
     this.handler = this.#createHandler();
@@ -510,6 +513,7 @@ export class Daemon {
         this.#parts.taskSockets &&
         this.#parts.registry.imagesOf(node.engine, shipped?.engineImages ?? noPushedImages),
       publishedPorts: this.#proxy,
+      routeCertificates: this.#certificates,
       serviceNames: this.#serviceNames,
       disk: this.#disk,
       probeDisks: async () => {
