@@ -117,7 +117,8 @@ export function admitService(
   const specChange = { id, before, after: spec };
   const route = guardRoute(view, specChange, parts.outgoingIds);
   const unpins = isAlone && !isBack ? unpinOps(view, spec, before) : [];
-  const kept = request.kind === 'rollback' && row?.previous ? keptGuardNames(row.previous.spec, spec) : [];
+  const kept =
+    request.kind === 'rollback' && row?.previous ? keptGuardNames(row.previous.spec, spec) : [];
   const change = {
     reason: row && !isBack ? serviceUpdateReason(row, spec) : `service ${request.kind}`,
     reads: [...write.reads, ...networks.reads, ...secretReads(view, spec), ...route.reads],

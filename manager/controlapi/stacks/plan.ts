@@ -45,11 +45,7 @@ import {
 import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
 import { warnOfIdleLabels } from './plan-labels.ts';
 import { warnOfSleepers } from './plan-sleep.ts';
-import {
-  warnOfCutRequests,
-  warnOfFailingVisits,
-  warnOfUntriedRemovals,
-} from './plan-visitors.ts';
+import { warnOfCutRequests, warnOfFailingVisits, warnOfUntriedRemovals } from './plan-visitors.ts';
 import { emptyVolumes } from './plan-empty-volumes.ts';
 import { withLinks } from './plan-links.ts';
 import { planGroups, type GroupPlan } from './plan-groups.ts';

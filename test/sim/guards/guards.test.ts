@@ -17,10 +17,7 @@ async function walk(seed: number) {
     await world.sleep(10_000);
     await new GuardWalk(world).run(10);
   };
-  const traceSink = process.env.T
-    ? (l) => /user|killed|power/.test(l) && console.log(l)
-    : undefined;
-  const { violation, seen, counts } = await runSeed({ seed, options, script, planted, traceSink });
+  const { violation, seen, counts } = await runSeed({ seed, options, script, planted });
   expect(violation).toBeUndefined();
   expect(counts.get('visits admitted')).toBeGreaterThan(0);
   return seen;

@@ -549,7 +549,7 @@ describe('history and removal', () => {
       await deploy('ann:one');
       await deploy('ann:two');
       expect([served(), rig.started]).toEqual(['ann:two', ['web web:1']]);
-      await rig.rollBack();
+      await rig.rollBack({ Answers: ['open/web'] });
       expect(served()).toBe('ann:one');
     },
   );
