@@ -34,6 +34,8 @@ import { withTried } from '../updates/checks.ts';
 import { loginsInUse, withHeldGuards, withNewGuards } from '../guards.ts';
 import { returnOps } from '../returnable.ts';
 import { outgoingIds } from './route-handover.ts';
+import { portsOf } from '../../specs/port-addresses.ts';
+import { keepingPortsClosed } from '../../specs/private-ports.ts';
 
 /** A release in progress, as the decider sees it. */
 export interface Scope {
@@ -121,7 +123,9 @@ export function restoringStep(scope: Scope, part: PartRow): Draft {
   const id = row?.id ?? asId<'service'>(placeholderId(0));
   const isReady = loginsInUse(view, scope.stack.id);
   const guarded = withNewGuards(view, release, before, { isReady });
-  const spec = row ? keepingStop(guarded, row.current.spec) : guarded;
+  const spec = row
+    ? keepingStop(guarded, row.current.spec)
+    : keepingSuccessorsPorts(scope, guarded);
   const change = admitService(view, { kind: 'restore', id, spec }, admissionOf(scope));
   const reason = reasonWith(
     row ? 'service rollback' : 'service create',
@@ -129,6 +133,15 @@ export function restoringStep(scope: Scope, part: PartRow): Draft {
   );
   const ops = withoutRun(change.ops, before, row);
   return stepOf(scope, part, { ...change, reason, ops }, StepState.stepRestored);
+}
+
+/** A service that was renamed or replaced returns with its private ports as closed as its successor had them. */
+function keepingSuccessorsPorts({ view, release }: Scope, old: ServiceSpec): ServiceSpec {
+  const numbers = portsOf(old).flatMap(({ publishedPort }) => publishedPort || []);
+  const successor = partsOf(view, release)
+    .flatMap(({ spec }) => spec.service ?? [])
+    .find((one) => portsOf(one).some(({ publishedPort }) => numbers.includes(publishedPort)));
+  return keepingPortsClosed(view, old, successor ?? old);
 }
 
 /** A service that the user has stopped during the release stays stopped. */

@@ -417,7 +417,7 @@ describe('guards', () => {
     fixture.node('n9', { status: objects.newNodeStatus({ description }) });
     await create(shop);
     expect(await update(guarded({ allow: '10.0.0.1' }, published(8080)))).toContainEqual(
-      expect.stringContaining('the published ports stay open'),
+      expect.stringContaining("port 8080 goes around the route's guards, and is open to everyone"),
     );
     const [route] = await api.routes.list(context);
     expect(route.Guards).toEqual(['allow=10.0.0.1']);

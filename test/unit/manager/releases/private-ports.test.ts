@@ -150,6 +150,17 @@ test('a new guard closes the port, also if its release fails', async () => {
   expect(reach(rig)).toBe(closed);
 });
 
+test.each([
+  ['another mode', { app: { ...web(guarded, {}, 'web:crash').app, deploy: { mode: 'global' } } }],
+  ['another name', { next: web(guarded, {}, 'web:crash').app }],
+])('a failed release that closes the port under %s leaves it closed', async (_, services) => {
+  const rig = new ReleasesRig();
+  await rig.deploy(web(guarded, everywhere));
+  const options = { Prune: true, Answers: ['close/app', 'close/next'] };
+  expect((await rig.deploy(services, { options })).State).toBe('rolled-back');
+  expect(reach(rig)).toBe(closed);
+});
+
 test('a rollback brings a removed port back closed', async () => {
   const rig = await openDatabase();
   await rig.deploy(db({}, { ports: [] }));
