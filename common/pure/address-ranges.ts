@@ -10,16 +10,25 @@ interface Range {
 /** A list of IPv4 and IPv6 addresses and CIDR ranges. */
 export class AddressRanges {
   readonly #ranges: readonly Range[];
+  readonly #enclaves: readonly Range[];
 
-  /** @param ranges IP addresses or CIDR ranges. A malformed one matches nothing. */
-  constructor(ranges: readonly string[]) {
+  /**
+   * @param ranges IP addresses or CIDR ranges. A malformed one matches nothing.
+   * @param enclaves subnets that a wider range leaves out, unless that is `/0`
+   */
+  constructor(ranges: readonly string[], enclaves: readonly string[] = []) {
     this.#ranges = ranges.flatMap((text) => parseRange(text) ?? []);
+    this.#enclaves = enclaves.flatMap((text) => parseRange(text) ?? []);
   }
 
   has(address: string): boolean {
     if (this.#ranges.length === 0) return false;
     const words = clientWords(address);
-    return words !== undefined && this.#ranges.some((range) => contains(range, words));
+    if (words === undefined) return false;
+    const minPrefix = this.#enclaves.find((subnet) => contains(subnet, words))?.prefix ?? 0;
+    return this.#ranges.some(
+      (range) => (range.prefix >= minPrefix || range.prefix === 0) && contains(range, words),
+    );
   }
 }
 

@@ -303,6 +303,8 @@ export const featureLevel = {
   revocationBackups: 8,
   /** The label by which a route is open on purpose. */
   openRoutes: 8,
+  /** A new or changed route with a password is served over plain HTTP only with `tls: off`. */
+  passwordTls: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

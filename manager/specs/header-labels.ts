@@ -3,6 +3,7 @@ import {
   canonicalHeader,
   forwardingName,
   hopByHopHeaders,
+  requestForwarding,
 } from '../../common/pure/header-names.ts';
 import { labelValueError, labelError } from '../../common/pure/labels.ts';
 import { newHeaderRule, type HeaderRule } from '../../proto/gen/specs.ts';
@@ -20,10 +21,6 @@ const reserved: ReadonlySet<string> = new Set([
   'proxy-authenticate',
   'trailer',
 ]);
-
-/** Login services also use names such as `X-Forwarded-User`, so only those that describe the request are refused as identity headers. */
-const requestForwarding =
-  /^(?:forwarded|x-real-ip|x-forwarded-(?:for|host|method|port|prefix|proto|uri))$/;
 
 /** @throws ShoalError `invalidSpec {field}` */
 export function parseIdentityHeaders(label: string, value: string): string[] {

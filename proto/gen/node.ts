@@ -1112,6 +1112,8 @@ export interface ProxyHello {
   readonly hasOwnNames: boolean;
   /** The proxy has everything that the capability `route-rules` stands for. */
   readonly hasRouteRules: boolean;
+  /** The proxy removes the usual identity headers, makes guarded pages private, and reads `container_subnets` and `RouteGuards.unnamed_tls`. */
+  readonly hasPrivateRoutes: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1127,6 +1129,7 @@ export function newProxyHello(fields: Partial<ProxyHello> = {}): ProxyHello {
     hasNamedRoutes: fields.hasNamedRoutes ?? false,
     hasOwnNames: fields.hasOwnNames ?? false,
     hasRouteRules: fields.hasRouteRules ?? false,
+    hasPrivateRoutes: fields.hasPrivateRoutes ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1152,10 +1155,11 @@ export function writeProxyHello(writer: Writer, value: ProxyHello): void {
   if (value.hasNamedRoutes) writer.bool(48, value.hasNamedRoutes);
   if (value.hasOwnNames) writer.bool(56, value.hasOwnNames);
   if (value.hasRouteRules) writer.bool(64, value.hasRouteRules);
+  if (value.hasPrivateRoutes) writer.bool(72, value.hasPrivateRoutes);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyHelloFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const proxyHelloFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export function readProxyHello(reader: Reader): ProxyHello {
   const value: Draft<ProxyHello> = {
@@ -1167,6 +1171,7 @@ export function readProxyHello(reader: Reader): ProxyHello {
     hasNamedRoutes: false,
     hasOwnNames: false,
     hasRouteRules: false,
+    hasPrivateRoutes: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1195,6 +1200,9 @@ export function readProxyHello(reader: Reader): ProxyHello {
         break;
       case 64:
         value.hasRouteRules = reader.bool('hasRouteRules');
+        break;
+      case 72:
+        value.hasPrivateRoutes = reader.bool('hasPrivateRoutes');
         break;
       default:
         unknown = reader.skip(tag, proxyHelloFields, unknown);
@@ -1344,6 +1352,8 @@ export interface ProxyHttp {
   readonly trustedProxies: readonly string[];
   /** When true, the proxy appends one JSON line per request to `access.log` in its directory. */
   readonly accessLog: boolean;
+  /** The subnets from which containers connect. A wider range of an allow list or of `proxy_protocol_from` leaves them out. */
+  readonly containerSubnets: readonly string[];
   /** As in `RouteSettings`. */
   readonly proxyProtocolFrom: readonly string[];
   readonly clientConnections: number;
@@ -1361,6 +1371,7 @@ export function newProxyHttp(fields: Partial<ProxyHttp> = {}): ProxyHttp {
     httpsPort: fields.httpsPort ?? 0,
     trustedProxies: fields.trustedProxies ?? noItems,
     accessLog: fields.accessLog ?? false,
+    containerSubnets: fields.containerSubnets ?? noItems,
     proxyProtocolFrom: fields.proxyProtocolFrom ?? noItems,
     clientConnections: fields.clientConnections ?? 0,
     health: fields.health ?? NodeHealth.serving,
@@ -1390,13 +1401,14 @@ export function writeProxyHttp(writer: Writer, value: ProxyHttp): void {
   if (value.httpsPort !== 0) writer.uint32(24, value.httpsPort, 'ProxyHttp.httpsPort');
   for (const item of value.trustedProxies) writer.string(34, item);
   if (value.accessLog) writer.bool(40, value.accessLog);
+  for (const item of value.containerSubnets) writer.string(50, item);
   for (const item of value.proxyProtocolFrom) writer.string(682, item);
   if (value.clientConnections !== 0) writer.uint32(688, value.clientConnections, 'ProxyHttp.clientConnections');
   if (value.health !== NodeHealth.serving) writer.int32(720, value.health, 'ProxyHttp.health');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyHttpFields: readonly number[] = [1, 2, 3, 4, 5, 85, 86, 90];
+const proxyHttpFields: readonly number[] = [1, 2, 3, 4, 5, 6, 85, 86, 90];
 
 export function readProxyHttp(reader: Reader): ProxyHttp {
   const value: Draft<ProxyHttp> = {
@@ -1405,6 +1417,7 @@ export function readProxyHttp(reader: Reader): ProxyHttp {
     httpsPort: 0,
     trustedProxies: noItems,
     accessLog: false,
+    containerSubnets: noItems,
     proxyProtocolFrom: noItems,
     clientConnections: 0,
     health: NodeHealth.serving,
@@ -1430,6 +1443,9 @@ export function readProxyHttp(reader: Reader): ProxyHttp {
         break;
       case 40:
         value.accessLog = reader.bool('accessLog');
+        break;
+      case 50:
+        value.containerSubnets = reader.added('containerSubnets', value.containerSubnets, reader.string('containerSubnets'));
         break;
       case 682:
         value.proxyProtocolFrom = reader.added('proxyProtocolFrom', value.proxyProtocolFrom, reader.string('proxyProtocolFrom'));

@@ -92,6 +92,30 @@ export function volumePolicyName(volumePolicy: number): string {
   }
 }
 
+/** What a route with a password or a login does with plain HTTP if its labels do not name `tls`. */
+export const UnnamedTls = {
+  tlsNamed: 0,
+  /** It redirects if another route has TLS for the host, and otherwise serves the request. Only endpoint sets have this value. */
+  tlsPreferred: 1,
+  /** It redirects likewise, and otherwise answers 503. Needs the feature `passwordTls`. */
+  tlsRequired: 2,
+} as const;
+export type UnnamedTls = (typeof UnnamedTls)[keyof typeof UnnamedTls];
+
+/** Key of `unnamedTls` in `UnnamedTls`; the number itself when this version does not know it. */
+export function unnamedTlsName(unnamedTls: number): string {
+  switch (unnamedTls) {
+    case 0:
+      return 'tlsNamed';
+    case 1:
+      return 'tlsPreferred';
+    case 2:
+      return 'tlsRequired';
+    default:
+      return String(unnamedTls);
+  }
+}
+
 /** The source of a route's certificate. */
 export const RouteTls = {
   off: 0,
@@ -2536,6 +2560,7 @@ export interface RouteGuards {
   readonly redirectTo: string;
   /** A route with it also has `rules`. */
   readonly forwardAuth: ForwardAuth | undefined;
+  readonly unnamedTls: UnnamedTls;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2553,6 +2578,7 @@ export function newRouteGuards(fields: Partial<RouteGuards> = {}): RouteGuards {
     redirectFrom: fields.redirectFrom ?? noItems,
     redirectTo: fields.redirectTo ?? '',
     forwardAuth: fields.forwardAuth,
+    unnamedTls: fields.unnamedTls ?? UnnamedTls.tlsNamed,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2584,10 +2610,11 @@ export function writeRouteGuards(writer: Writer, value: RouteGuards): void {
     writeForwardAuth(writer, value.forwardAuth);
     writer.finish(mark);
   }
+  if (value.unnamedTls !== UnnamedTls.tlsNamed) writer.int32(160, value.unnamedTls, 'RouteGuards.unnamedTls');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const routeGuardsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const routeGuardsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 20];
 
 export function readRouteGuards(reader: Reader): RouteGuards {
   const value: Draft<RouteGuards> = {
@@ -2601,6 +2628,7 @@ export function readRouteGuards(reader: Reader): RouteGuards {
     redirectFrom: noItems,
     redirectTo: '',
     forwardAuth: undefined,
+    unnamedTls: UnnamedTls.tlsNamed,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2639,6 +2667,9 @@ export function readRouteGuards(reader: Reader): RouteGuards {
         reader.leave(outerEnd);
         break;
       }
+      case 160:
+        value.unnamedTls = reader.int32('unnamedTls') as UnnamedTls;
+        break;
       default:
         unknown = reader.skip(tag, routeGuardsFields, unknown);
     }

@@ -14,7 +14,7 @@ export const riskKinds = {
     until: 'the service is removed, or what it shares changes',
   },
   'allow-admits-containers': {
-    when: "A route is protected only by its `allow` list, without a password, and another stack can be deployed with a token. The list, or the list of trusted load balancers, includes the addresses of that stack's containers or of a node. Anyone with the token may therefore reach the route.",
+    when: "A route is protected only by its `allow` list, without a password, and another stack can be deployed with a token. The list, or the list of trusted load balancers, names a subnet of that stack's containers, or includes the address of a node. Anyone with the token may therefore reach the route.",
     until: 'the service is removed, or such a list changes',
   },
   'database-exposed': {

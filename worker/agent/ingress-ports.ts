@@ -29,7 +29,7 @@ export interface IngressPortsParts {
   readonly proxy: Pick<PublishedPorts, 'apply' | 'drained' | 'status'>;
   readonly kernel: Pick<
     NodeNetworks,
-    'whenStarted' | 'hasRoute' | 'setBoundPorts' | 'setOpenPorts' | 'drained'
+    'whenStarted' | 'hasRoute' | 'bridgeSubnets' | 'setBoundPorts' | 'setOpenPorts' | 'drained'
   >;
   readonly reservedPorts: () => readonly ReservedPort[];
   /** The managers' network state, with the backends that this node has taken out of rotation. */
@@ -182,10 +182,19 @@ export class IngressPorts implements EndpointServer {
   #isOutdated(): boolean {
     if (this.#sets.length === 0) return false;
     if (this.#confirmedHttp && this.#confirmedHttp.health !== this.#daemonHealth()) return true;
+    const subnets = this.#confirmedHttp?.containerSubnets;
+    if (subnets && subnets.join() !== this.#containerSubnets().join()) return true;
     const { running, failures } = this.#parts.proxy.status();
     if (running && JSON.stringify(failures) !== this.#sent.failures) return true;
     if (!this.#haveRoutesChanged) return false;
     return this.#share().unreachable.join() !== this.#sent.unreachable;
+  }
+
+  /** The topology names a network before its bridge exists. */
+  #containerSubnets(): readonly string[] {
+    const { kernel, state } = this.#parts;
+    const overlays = state().topology?.networks.map(({ subnet }) => subnet) ?? [];
+    return [...overlays, ...kernel.bridgeSubnets];
   }
 
   #share(): ReturnType<typeof proxyShare> {
@@ -202,7 +211,8 @@ export class IngressPorts implements EndpointServer {
   async #send(signal: AbortSignal): Promise<void> {
     const { proxy, kernel } = this.#parts;
     const { sets, http: routes, unreachable, refused } = this.#share();
-    const http = routes && { ...routes, health: this.#daemonHealth() };
+    const containerSubnets = this.#containerSubnets();
+    const http = routes && { ...routes, containerSubnets, health: this.#daemonHealth() };
     const { failures } = await proxy.apply(this.#version, sets, signal, http);
     this.#confirmedHttp = http;
     this.#sent = { unreachable: unreachable.join(), failures: JSON.stringify(failures) };

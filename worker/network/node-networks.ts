@@ -333,6 +333,11 @@ export class NodeNetworks implements NetworkSink {
     return this.#kernel.hasRoute(address);
   }
 
+  /** See `NodePlan.bridgeSubnets`. */
+  get bridgeSubnets(): readonly string[] {
+    return this.#kernel.lastPlan?.bridgeSubnets ?? [];
+  }
+
   /** See `KernelState.areBridgesEmpty`. */
   areBridgesEmpty(signal: AbortSignal): Promise<boolean> {
     return this.#kernel.areBridgesEmpty(signal);

@@ -34,6 +34,7 @@ import { encodeCertificates, encodeEndpoints, ProxySession } from './session.ts'
 import { ProxyWatchdog, type ProxyKiller } from './watchdog.ts';
 import { maxProxyRequests } from './limits.ts';
 import { deadlines } from '../deadlines.ts';
+import { restrictsAccess } from '../../common/pure/service-routes.ts';
 import { hasRules } from '../dataplane/http/proxy-routes.ts';
 
 const dialRetryMs = 25;
@@ -94,6 +95,7 @@ interface Wanted {
   readonly needsProxy: boolean;
   readonly needsNamedRoutes: boolean;
   readonly needsRouteRules: boolean;
+  readonly needsPrivateRoutes: boolean;
   readonly planFailures: readonly PortFailure[];
 }
 
@@ -179,6 +181,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       // Behind a trusted proxy, an older one sends a `Forwarded` that contradicts `X-Forwarded-*`.
       needsRouteRules:
         http?.routes.some((one) => hasRules(one) || http.trustedProxies.length > 0) === true,
+      needsPrivateRoutes: http?.routes.some(restrictsAccess) === true,
       planFailures: plan.failures,
     };
     this.#waiters.add(waiter);
@@ -468,9 +471,10 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
 
   /** A replacement interrupts traffic, so an older proxy stays until the node needs something that it lacks. */
   #isUsable(): boolean {
-    const { hasOwnNames, hasNamedRoutes, hasRouteRules } = this.#hello;
+    const { hasOwnNames, hasNamedRoutes, hasRouteRules, hasPrivateRoutes } = this.#hello;
     if (!hasOwnNames && this.#names.needsOwnNames()) return false;
     if (!hasRouteRules && this.#wanted?.needsRouteRules === true) return false;
+    if (!hasPrivateRoutes && this.#wanted?.needsPrivateRoutes === true) return false;
     return hasNamedRoutes || this.#wanted?.needsNamedRoutes !== true;
   }
 

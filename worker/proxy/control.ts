@@ -128,6 +128,7 @@ export class ProxyControl implements AsyncDisposable {
       protocol: proxyProtocol,
       hasNamedRoutes: true,
       hasRouteRules: true,
+      hasPrivateRoutes: true,
       hasOwnNames: true,
       pid,
       endpointsVersion,

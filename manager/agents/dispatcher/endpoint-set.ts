@@ -1,6 +1,11 @@
 import { newEndpoint, newEndpointSet } from '../../../proto/gen/dispatcher.ts';
 import type { Endpoint, EndpointSet } from '../../../proto/gen/dispatcher.ts';
-import type { PortConfig, HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
+import {
+  UnnamedTls,
+  type PortConfig,
+  type HttpRoute,
+  type ServiceSpec,
+} from '../../../proto/gen/specs.ts';
 import type { NetworkId, ServiceId } from '../../../common/pure/ids.ts';
 import { isIngress } from '../../allocator/ports.ts';
 import { balancingOf } from '../../specs/balancing-labels.ts';
@@ -13,6 +18,7 @@ import type { StoreView } from '../../store/view.ts';
 import { backendsAmong } from './presence.ts';
 import { newTcpPort } from '../../../proto/gen/objects.ts';
 import { listedPorts, routesOf } from '../../../common/pure/service-routes.ts';
+import { withUnnamedTls } from '../../specs/unnamed-tls.ts';
 
 /** Endpoints of one service that are sent to a node. */
 const maxEndpointSetTasks = 8192;
@@ -31,7 +37,7 @@ export function endpointSetOf(
 ): EndpointSet | undefined {
   const service = view.service(serviceId);
   const ports = service === undefined ? [] : ingressPorts(service);
-  const [route, ...moreRoutes] = service ? servedRoutes(view, service) : [];
+  const [route, ...moreRoutes] = service ? proxiedRoutes(view, service) : [];
   if (service === undefined || (ports.length === 0 && route === undefined)) return undefined;
   const ingress = ingressId(view);
   const set = newEndpointSet({
@@ -49,6 +55,13 @@ export function endpointSetOf(
     balancing: balancingOf(service.current.spec.labels),
   });
   return withCanary(set, service);
+}
+
+function proxiedRoutes(view: StoreView, service: ServiceRow): readonly HttpRoute[] {
+  const { spec } = service.current;
+  return servedRoutes(view, service).map((one) =>
+    withUnnamedTls(one, spec, UnnamedTls.tlsPreferred),
+  );
 }
 
 /** Marks the new tasks of an update that waits for its canary, unless no old task is left to take the other requests. */

@@ -10,7 +10,7 @@ import {
   RuleLabel,
   timeoutLabel,
 } from '../../../common/pure/labels.ts';
-import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
+import { UnnamedTls, type HttpRoute, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { checkWildcards } from '../../https/dns-zones.ts';
 import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
@@ -23,6 +23,7 @@ import {
   routeClaims,
   routeOwner,
 } from '../../specs/routes.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { guardPublishedPorts, guardRoutePorts, type Guard } from '../routes/route-ports.ts';
 import { withSecretId } from '../routes/route-secret.ts';
@@ -37,7 +38,7 @@ import { ruleLabelsOf } from '../../specs/rule-labels.ts';
 import { checkRedirectLoops } from '../../specs/redirect-loops.ts';
 import { isOpenOnPurpose } from '../../specs/access-guards.ts';
 import { lostGuardsText, opens, successions } from '../../specs/lost-guards.ts';
-import { hasFeature } from '../../store/levels.ts';
+import { clearPasswordFault, withUnnamedTls } from '../../specs/unnamed-tls.ts';
 import { newLogins, loginService, loginFault } from '../../specs/forward-auth.ts';
 
 /**
@@ -63,7 +64,8 @@ export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceS
   const [route, ...moreRoutes] = routes.map((one) =>
     inRoute(one.name, () => {
       if (!isKept) checkRoute(view, one, spec, routesOf(current));
-      return withSecretId(view, one);
+      const needsTls = !isKept && one.guards?.authSecret && hasFeature(view, 'passwordTls');
+      return withSecretId(view, needsTls ? withUnnamedTls(one, spec, UnnamedTls.tlsRequired) : one);
     }),
   );
   if (!isKept && routes.some(({ rules }) => rules?.redirects.length))
@@ -106,7 +108,7 @@ function checkRoute(
 }
 
 /**
- * Checks the login services that a spec newly names. A release checks its services together instead.
+ * Checks the login services that a spec newly names, and that its passwords have TLS. A release checks its services together instead.
  *
  * @throws ShoalError `invalidSpec {field}`
  */
@@ -116,6 +118,19 @@ export function checkLogins(view: StoreView, spec: ServiceSpec, before?: Service
     const fault = loginFault(login, target);
     if (fault) throw labelError(`label ${routeLabel(LoginLabel.forwardAuth, name)}: ${fault}`);
   }
+  const fault = newPasswordFault(view, spec, before);
+  if (fault) throw labelError(fault);
+}
+
+/** Says why a password would travel in clear after a change from the view `stored`. A service that keeps its routes and had that fault passes. */
+export function newPasswordFault(
+  view: StoreView,
+  spec: ServiceSpec,
+  before: ServiceSpec | undefined,
+  stored: StoreView = view,
+): string | undefined {
+  const isKept = before && keepsLabels(routeLabelsOf(spec, before), spec, before);
+  return isKept && clearPasswordFault(stored, before) ? undefined : clearPasswordFault(view, spec);
 }
 
 /**

@@ -1,9 +1,10 @@
-// What a plan says about the hosts that pass from one service to another.
+// What a plan says about the hosts that services share, or pass to each other.
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { probeOf } from '../../specs/route-probe.ts';
 import { commonHosts, servedRoutes } from '../../specs/routes.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import type { StoreView } from '../../store/view.ts';
+import { newPasswordFault } from '../services/route.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
@@ -51,4 +52,16 @@ export function checkHeirs(
         draft.warnings.push({ Service, Message });
       }
     }
+}
+
+/** A password may rely on the certificate of a service that is planned after its own. */
+export function checkPasswords(
+  draft: PlanDraft,
+  stored: StoreView,
+  members: readonly ServicePlan[],
+): void {
+  for (const { name: Service, spec, before } of members) {
+    const Message = newPasswordFault(draft.view, spec, before?.current.spec, stored);
+    if (Message) draft.errors.push({ Service, Message });
+  }
 }

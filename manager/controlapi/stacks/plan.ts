@@ -61,7 +61,7 @@ import { copyOf } from '../../specs/stack-copy.ts';
 import { portsOf } from '../../specs/port-addresses.ts';
 import { whyPrivate } from '../../specs/private-ports.ts';
 import { withPlannedPorts } from './plan-ports.ts';
-import { checkHeirs, withMovedRoutes } from './plan-routes.ts';
+import { checkHeirs, checkPasswords, withMovedRoutes } from './plan-routes.ts';
 import { recordedDependencies } from '../../specs/compose-dependencies.ts';
 import { warnOfBorrowedNames } from './plan-names.ts';
 import {
@@ -199,6 +199,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   // A login service or a dependency that was refused has its own error.
   if (members.length === goal.services.length) {
     checkLoginServices(draft, services);
+    if (kind === 'deploy') checkPasswords(draft, stored, members);
     if (kind === 'deploy' && !goal.isAlone) checkDependencies(draft, members, goal.declared ?? []);
   }
   if (!goal.isAlone) askAboutHold(draft, stored, goal.data);

@@ -99,7 +99,7 @@ function networkUses(
 }
 
 /**
- * A range such as 10.0.0.0/8 is meant for an office, and covers the cluster's own subnets too. Any token can put a container on `ingress`.
+ * The proxy leaves containers out of a wide range, but not out of one that names their subnet. Any token can put a container on `ingress`.
  * A client in the range of a load balancer can name any address as its own.
  */
 export function openAllowRisks({ view }: RiskSources): readonly RiskFinding[] {
@@ -148,7 +148,9 @@ function coveredBy(view: StoreView, list: readonly string[], tokens: readonly Ap
     .networks()
     .filter((row) => row.spec.ingress || tokens.some((token) => covers(token, row.spec)))
     .flatMap(({ allocation }) =>
-      allocation && ranges.has(allocation.gateway) ? allocation.subnet : [],
+      allocation && new AddressRanges(list, [allocation.subnet]).has(allocation.gateway)
+        ? allocation.subnet
+        : [],
     );
   const nodes = view.nodes().filter((node) => hostAddresses(node).some((one) => ranges.has(one)));
   return { subnets, nodes: nodes.map(nodeName) };

@@ -139,6 +139,7 @@ async function checkGuards(cluster: Cluster): Promise<void> {
     manager.mustDocker('service', 'update', '-d', ...flags, 'shop');
   await update(
     '--label-add=shoal.http.auth=secret:shop-users',
+    '--label-add=shoal.http.tls=off',
     '--label-add=shoal.http.redirect-from=old.test',
   );
   for (const host of hosts) {

@@ -131,8 +131,32 @@ export function sharedHostSteps(cluster: Cluster): void {
     expect(text).toContain('allow-admits-containers:house_db');
   });
 
+  wideAllowStep(cluster, both);
   refusalSteps(cluster, both);
   failureSteps(cluster, both);
+}
+
+function wideAllowStep(cluster: Cluster, both: Neighbours): void {
+  test('a wide allow admits the hosts, and no container', { tags: ['long'] }, async () => {
+    const { bed } = cluster;
+    const allow = ['10.0.0.0/8', '172.16.0.0/12', bed.host(1).address.replace(/\d+$/, '0/24')];
+    const route = { host: 'wide.test', port: 80, allow };
+    await both.asAdmin('office', {
+      web: both.server('office', { 'x-shoal': { route } }),
+      unrouted: both.server('unrouted'),
+      bridged: both.server('bridged', { network_mode: 'bridge' }),
+    });
+    await cluster.must('shoal route config --trusted-proxies 10.0.0.0/8,172.16.0.0/12');
+    for (const { address } of bed.hosts) {
+      const target = `--header 'Host: wide.test' http://${address}`;
+      const forged = `--header 'X-Forwarded-For: ${address}' ${target}`;
+      for (const service of ['guest_db', 'office_unrouted', 'office_bridged'])
+        for (const request of [target, forged])
+          expect(await both.fetch(service, request), `${service} ${request}`).toContain('403');
+      expect(await both.fetch('house_home', target)).toBe('office');
+    }
+    await cluster.must('shoal route config --trusted-proxies none; shoal stack rm office');
+  });
 }
 
 function failureSteps(cluster: Cluster, both: Neighbours): void {

@@ -12,7 +12,7 @@ export class HeaderEdit {
   }
 
   private constructor(rules: readonly Pick<HeaderRule, 'name' | 'value'>[]) {
-    const names = rules.map(({ name }) => canonicalHeader(name).replaceAll('-', '[^a-z\\d:\\n]'));
+    const names = rules.map(({ name }) => patternOf(name));
     this.#removed = new RegExp(`^(?:${names.join('|')}):[^\\n]*\\n`, 'gim');
     this.#added = rules.map(({ name, value }) => value && `${name}: ${value}\r\n`).join('');
   }
@@ -26,4 +26,10 @@ export class HeaderEdit {
   strip(lines: string): string {
     return lines.replace(this.#removed, '');
   }
+}
+
+/** A final `*`, which no label can have, matches any rest of a name. */
+function patternOf(name: string): string {
+  if (name.endsWith('*')) return `${patternOf(name.slice(0, -1))}[^:\\n]*`;
+  return canonicalHeader(name).replaceAll('-', '[^a-z\\d:\\n]');
 }

@@ -1,4 +1,5 @@
 // The request with which the proxy asks a login service, and what it takes from the answer.
+import { canonicalHeader, requestForwarding } from '../../../common/pure/header-names.ts';
 import type { ForwardAuth } from '../../../proto/gen/specs.ts';
 import { forwardedValue } from './forwarded.ts';
 import type { Route } from './route-table.ts';
@@ -8,18 +9,32 @@ import { resourceOf, type Forward } from './router.ts';
 export interface Grant {
   readonly identity: string;
   readonly cookies: string;
+  /** The canonical names of the answer's headers that the task must not get from the visitor. */
+  readonly names: ReadonlySet<string>;
 }
 
 /** Some login services prefer nginx's `X-Original-*` to `X-Forwarded-*`. `Expect` concerns a body that they do not get. */
 const withheld = /^(?:expect|x[^a-z\d:](?:original|rewrite)[^a-z\d:][^:]*):[^\n]*\n/gim;
 
+/** An answer has these headers for its own sake, or repeats them from the check, as Authentik does with `User-Agent`. */
+const transportHeader =
+  /^(?:(?:accept|content)(?:-.*)?|cache-control|cookie|date|pragma|priority|trace(?:parent|state)|user-agent|via|x-(?:correlation|request)-id)$/;
+
 /**
- * Builds a GET with the visitor's headers. Its forwarding headers describe only what this proxy routes: whatever a trusted proxy says
+ * oauth2-proxy ignores `X-Forwarded-Method`, and matches `--skip-auth-route` with the method of the check. Other services need a GET: Authelia
+ * refuses POST, and many frameworks answer any OPTIONS with a 2xx status.
+ */
+function isOauth2Proxy({ port, path }: ForwardAuth): boolean {
+  return port === 4180 || /^\/oauth2\/auth(?:\?|$)/.test(path);
+}
+
+/**
+ * Builds a request with the visitor's headers. Its forwarding headers describe only what this proxy routes: whatever a trusted proxy says
  * about the method, the host or the URI may be the visitor's own claim, and so may all but one address in `X-Forwarded-For`.
  *
  * @param route the route of the login service
  */
-export function loginRequest(visit: Forward, route: Route, path: string): Forward {
+export function loginRequest(visit: Forward, route: Route, login: ForwardAuth): Forward {
   const { request, origin } = visit;
   const authority = request.host + (/:\d+$/.exec(request.authority)?.[0] ?? '');
   const proto = origin.isSecure ? 'https' : 'http';
@@ -34,13 +49,14 @@ export function loginRequest(visit: Forward, route: Route, path: string): Forwar
     request.fields.passed.replace(withheld, ''),
   );
   const fields = { ...request.fields, passed };
-  const own = { method: 'GET', target: path, bodyLength: 0, upgrade: '' };
+  const method = isOauth2Proxy(login) ? request.method : 'GET';
+  const own = { method, target: login.path, bodyLength: 0, upgrade: '' };
   return {
     kind: 'forward',
     route,
     request: { ...request, ...own, authority: authority || request.authority, fields },
     origin: { ...origin, fields: lines },
-    target: path,
+    target: login.path,
     isLoginCheck: true,
   };
 }
@@ -48,11 +64,15 @@ export function loginRequest(visit: Forward, route: Route, path: string): Forwar
 /** @param lines the header lines of a 2xx answer */
 export function grantOf(lines: string, { headers }: ForwardAuth): Grant {
   let [identity, cookies] = ['', ''];
+  const names = new Set<string>();
   for (let at = 0, next = 0; at < lines.length; at = next) {
     next = lines.indexOf('\n', at) + 1;
     const name = lines.slice(at, lines.indexOf(':', at)).toLowerCase();
     if (name === 'set-cookie') cookies += lines.slice(at, next);
     else if (headers.some((one) => one.toLowerCase() === name)) identity += lines.slice(at, next);
+    const canonical = canonicalHeader(name);
+    if (!transportHeader.test(canonical) && !requestForwarding.test(canonical))
+      names.add(canonical);
   }
-  return { identity, cookies };
+  return { identity, cookies, names };
 }

@@ -1,7 +1,8 @@
-import { canonicalHeader } from '../../../common/pure/header-names.ts';
+import { canonicalHeader, usualIdentityHeaders } from '../../../common/pure/header-names.ts';
 import { defaultHost } from '../../../common/pure/default-host.ts';
 import { AddressRanges, isIpAddress } from '../../../common/pure/address-ranges.ts';
 import type { HttpStats, ProxyBackend, ProxyRoute } from '../../../proto/gen/node.ts';
+import { newRouteRules } from '../../../proto/gen/specs.ts';
 import { Backend, type VersionSplit } from './backend.ts';
 import { PathMemory } from './path-memory.ts';
 import { RequestCounts } from './request-counts.ts';
@@ -69,13 +70,19 @@ export class RouteTable {
   readonly #counts = new Map<string, RequestCounts>();
   readonly #paths = new Map<string, PathMemory>();
 
-  constructor(configs: readonly ProxyRoute[], previous?: RouteTable) {
+  constructor(
+    configs: readonly ProxyRoute[],
+    previous?: RouteTable,
+    containerSubnets: readonly string[] = [],
+  ) {
     this.unrouted = previous?.unrouted ?? new RequestCounts();
     const guarded = configs.filter((one) => restrictsAccess(one) && /[^/]/.test(one.pathPrefix));
     this.#guardedHosts = new Set(
       guarded.flatMap(({ hosts }) => [...hosts, ...hosts.map(wildcardOf)]),
     );
-    const routes = configs.map((config) => this.#routeOf(config, previous)).toSorted(byPrecedence);
+    const routes = withUsualIdentity(configs)
+      .map((config) => this.#routeOf(config, previous, containerSubnets))
+      .toSorted(byPrecedence);
     for (const route of routes) {
       this.#byPort.set(`${route.config.serviceName} ${route.config.port}`, route);
       for (const host of route.config.hosts) {
@@ -134,7 +141,11 @@ export class RouteTable {
     return services.length === 0 ? [] : [...services, this.unrouted.toStats('')];
   }
 
-  #routeOf(config: ProxyRoute, previous: RouteTable | undefined): Route {
+  #routeOf(
+    config: ProxyRoute,
+    previous: RouteTable | undefined,
+    subnets: readonly string[],
+  ): Route {
     const { serviceId } = config;
     const key = `${serviceId} ${config.name}`;
     const inherited = previous === undefined ? undefined : previous.#counts.get(serviceId);
@@ -166,8 +177,8 @@ export class RouteTable {
           : rollingSplit(old, outdated),
       outdated,
       paths,
-      allowed: allow.length === 0 ? undefined : new AddressRanges(allow),
-      maintainers: config.maintenance && new AddressRanges(config.maintenance.allow),
+      allowed: allow.length === 0 ? undefined : new AddressRanges(allow, subnets),
+      maintainers: config.maintenance && new AddressRanges(config.maintenance.allow, subnets),
       identityEdit: HeaderEdit.of(identity),
       loginEdit: HeaderEdit.of(identity?.filter(({ name }) => !credentialHeader.test(name))),
       requestEdit: HeaderEdit.of(config.rules?.requestHeaders),
@@ -189,6 +200,17 @@ export class RouteTable {
     this.#backends.set(key, backend);
     return backend;
   }
+}
+
+/** An application behind a login believes the usual identity headers on all its routes, whichever `identity_headers` lists. */
+function withUsualIdentity(configs: readonly ProxyRoute[]): readonly ProxyRoute[] {
+  const ids = new Set(configs.flatMap((one) => (one.guards?.forwardAuth ? one.serviceId : [])));
+  return configs.map((config) => {
+    if (!ids.has(config.serviceId)) return config;
+    const { rules = newRouteRules() } = config;
+    const identityHeaders = [...rules.identityHeaders, ...usualIdentityHeaders];
+    return { ...config, rules: { ...rules, identityHeaders } };
+  });
 }
 
 /** Without a canary, each version gets the share of its tasks. */

@@ -1,9 +1,10 @@
 import { defaultHost } from '../../../common/pure/default-host.ts';
 import { AddressRanges } from '../../../common/pure/address-ranges.ts';
 import type { ProxyCertificate, ProxyHttp } from '../../../proto/gen/node.ts';
+import { UnnamedTls, type RouteGuards } from '../../../proto/gen/specs.ts';
 import type { Backend } from './backend.ts';
 import { CertificateTable } from './certificate-table.ts';
-import { claimsHttps, OriginCache, type Origin, type Peer } from './forwarded.ts';
+import { claimsHttps, OriginCache, originOf, type Origin, type Peer } from './forwarded.ts';
 import { MaintenanceResponse, LocalResponse, refusal } from './local-response.ts';
 import { Refusals } from './refusals.ts';
 import type { RequestHead } from './request-head.ts';
@@ -41,6 +42,8 @@ interface Answer {
 /** The `Host` that a task gets for an HTTP/1.0 request without one. Many servers refuse an empty one. */
 const unknownAuthority = 'unknown.invalid';
 
+const noCertificate = refusal(503, 'the password needs HTTPS, but no route of this host has TLS');
+
 /** Decides for each request whether the proxy answers it, or which service gets it. */
 export class Router {
   readonly certificates: CertificateTable = new CertificateTable();
@@ -48,6 +51,8 @@ export class Router {
   readonly #origins = new OriginCache();
   #table = new RouteTable([]);
   #trusted = new AddressRanges([]);
+  /** The trusted proxies that allow lists believe. Any container in a wide range could name an allowed address as its client. */
+  #vouching = new AddressRanges([]);
   /** What follows the host in a redirect to HTTPS. */
   #httpsPortSuffix = '';
 
@@ -63,9 +68,10 @@ export class Router {
     return this.#trusted;
   }
 
-  configure({ routes, trustedProxies, httpsPort }: ProxyHttp): void {
-    this.#table = new RouteTable(routes, this.#table);
+  configure({ routes, trustedProxies, httpsPort, containerSubnets }: ProxyHttp): void {
+    this.#table = new RouteTable(routes, this.#table, containerSubnets);
     this.#trusted = new AddressRanges(trustedProxies);
+    this.#vouching = new AddressRanges(trustedProxies, containerSubnets);
     this.#httpsPortSuffix = httpsPort === 443 || httpsPort === 0 ? '' : `:${httpsPort}`;
   }
 
@@ -99,12 +105,12 @@ export class Router {
       );
     const stripped = route.config.stripPath ? route.prefix : '';
     const origin = this.#origins.of(request, peer, this.#trusted, stripped);
-    if (route.allowed !== undefined && !(origin.isKnown && route.allowed.has(origin.address)))
+    if (route.allowed !== undefined && !this.#admits(route.allowed, request, peer))
       return answer(this.refusals.refuse('allow'), route);
     const { rules } = route.config;
     const own =
       this.#redirect(route, request, origin.isSecure, peer) ??
-      this.#maintenance(route, origin) ??
+      this.#maintenance(route, request, peer) ??
       (rules && pathRedirect(rules.redirects, resource));
     if (own !== undefined) return answer(own, route);
     if (route.backends.length === 0 && !route.config.holdsRequests)
@@ -135,22 +141,41 @@ export class Router {
     peer: Peer,
   ): LocalResponse | undefined {
     const { host, authority } = request;
-    const needsTls = tls && !isSecure && peer.serverName === undefined;
+    const isClear = !isSecure && peer.serverName === undefined;
+    const needsTls = isClear && (tls || this.#borrowsTls(guards, request));
     const isMoved = guards?.redirectFrom.includes(host) === true;
-    if (!needsTls && !isMoved) return undefined;
+    if (!needsTls && !isMoved)
+      return isClear && guards?.unnamedTls === UnnamedTls.tlsRequired ? noCertificate : undefined;
     // The client has used HTTPS already, so it would follow the redirect forever.
     if (needsTls && claimsHttps(request))
       return this.refusals.refuse('untrusted-proxy', { client: peer.address, serviceId });
     if (host === '') return refusal(400, 'a redirect to HTTPS needs a Host header');
-    const scheme = tls || isSecure ? 'https' : 'http';
+    const scheme = tls || needsTls || isSecure ? 'https' : 'http';
     const port = needsTls ? this.#httpsPortSuffix : (/:\d+$/.exec(authority)?.[0] ?? '');
     const url = `${scheme}://${isMoved ? guards.redirectTo : host}${port}${resourceOf(request)}`;
     return new LocalResponse(308, '', `Location: ${url}\r\n`);
   }
 
-  #maintenance({ config, maintainers }: Route, origin: Origin): LocalResponse | undefined {
+  /** True if a route that does not name `tls` redirects, because another route has a certificate for the host. */
+  #borrowsTls(guards: RouteGuards | undefined, request: RequestHead): boolean {
+    if (!guards?.unnamedTls || !this.#table.hasTls(request.host)) return false;
+    // An older route may be behind a proxy that ends TLS and is not trusted.
+    return guards.unnamedTls === UnnamedTls.tlsRequired || !claimsHttps(request);
+  }
+
+  #admits(list: AddressRanges, request: RequestHead, peer: Peer): boolean {
+    if (request.fields.forwarding === undefined) return list.has(peer.address);
+    const { address, isKnown } = originOf(request, peer, this.#vouching, '');
+    return isKnown && list.has(address);
+  }
+
+  #maintenance(
+    { config, maintainers }: Route,
+    request: RequestHead,
+    peer: Peer,
+  ): LocalResponse | undefined {
     if (config.maintenance === undefined) return undefined;
-    if (origin.isKnown && maintainers?.has(origin.address)) return undefined;
+    if (maintainers && this.#admits(maintainers, request, peer)) return undefined;
     this.refusals.count('maintenance');
     return new MaintenanceResponse(config.maintenance);
   }

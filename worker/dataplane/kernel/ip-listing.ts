@@ -21,6 +21,8 @@ export interface Link {
   readonly isUp: boolean;
   /** The device's IPv4 addresses, without prefix length. */
   readonly addresses: readonly string[];
+  /** The same addresses with their prefix length. */
+  readonly subnets: readonly string[];
   readonly vxlan: Vxlan | undefined;
   /** True for a bridge that passes its IPv4 packets through the `ip` tables. */
   readonly callsNetfilter: boolean;
@@ -55,6 +57,7 @@ function linkOf(link: unknown): Link {
     port: Number(textAt(data, 'port')),
     local: textAt(data, 'local'),
   };
+  const ipv4 = listAt(link, 'addr_info').filter((address) => textAt(address, 'family') === 'inet');
   return {
     name: textAt(link, 'ifname'),
     kind: textAt(link, 'linkinfo', 'info_kind'),
@@ -62,9 +65,8 @@ function linkOf(link: unknown): Link {
     mac: textAt(link, 'address'),
     mtuBytes: Number(textAt(link, 'mtu')),
     isUp: listAt(link, 'flags').includes('UP'),
-    addresses: listAt(link, 'addr_info')
-      .filter((address) => textAt(address, 'family') === 'inet')
-      .map((address) => textAt(address, 'local')),
+    addresses: ipv4.map((address) => textAt(address, 'local')),
+    subnets: ipv4.map((address) => `${textAt(address, 'local')}/${textAt(address, 'prefixlen')}`),
     vxlan: textAt(link, 'linkinfo', 'info_kind') === 'vxlan' ? vxlan : undefined,
     callsNetfilter: Number(at(data, 'nf_call_iptables')) === 1,
     master: textAt(link, 'master'),

@@ -3,6 +3,7 @@ import {
   encryptedTunnelDevice,
   localBridgePrefix,
   routedBridgePrefix,
+  taskBridgePrefixes,
 } from '../../../common/pure/data-plane.ts';
 import {
   firstAddress,
@@ -44,6 +45,8 @@ export interface NodePlan {
   /** The host's IPv4 addresses, and the floating ones, which it may get at any time. */
   readonly addresses: ReadonlySet<string>;
   readonly floating: readonly string[];
+  /** The subnets of the bridges on which tasks run, including the engine's default bridge. */
+  readonly bridgeSubnets: readonly string[];
   readonly routes: RouteSettings | undefined;
   /** True while the VXLAN device inside WireGuard is up. Without it, encrypted networks have no routes to other nodes. */
   readonly canEncrypt: boolean;
@@ -104,7 +107,10 @@ export function planKernelState(input: NodePlanInput): NodePlan {
   }
   const floating = topology?.floating.map(({ address }) => address) ?? [];
   const addresses = new Set([...links.flatMap((link) => link.addresses), ...floating]);
-  const own = { addresses, floating, routes: topology?.routes };
+  const bridgeSubnets = links
+    .filter(({ name }) => taskBridgePrefixes.some((prefix) => name.startsWith(prefix)))
+    .flatMap(({ subnets }) => subnets);
+  const own = { addresses, floating, bridgeSubnets, routes: topology?.routes };
   const canEncrypt = links.some(({ name, isUp }) => name === encryptedTunnelDevice && isUp);
   const { meshStage = MeshStage.meshClear, meshRound = 0 } = topology ?? {};
   const encryption = { canEncrypt, meshStage, meshRound, standbyLinks };

@@ -24,8 +24,8 @@ export class ClientLimits {
     this.#capacity = capacity;
   }
 
-  configure({ proxyProtocolFrom, clientConnections }: ProxyHttp): void {
-    this.#balancers = new AddressRanges(proxyProtocolFrom);
+  configure({ proxyProtocolFrom, clientConnections, containerSubnets }: ProxyHttp): void {
+    this.#balancers = new AddressRanges(proxyProtocolFrom, containerSubnets);
     this.#configuredMax = clientConnections;
   }
 

@@ -27,7 +27,13 @@ import { httpStallMs, maxProxyDialAttempts } from '../limits.ts';
 import { routeTimeoutMs } from '../../../common/pure/service-routes.ts';
 import { routeLabel } from '../../../common/pure/route-names.ts';
 import { timeoutLabel } from '../../../common/pure/labels.ts';
-import { responseFields, outgoingTrailers, outgoing } from '../../dataplane/http/outgoing.ts';
+import {
+  isPrivate,
+  privateFields,
+  responseFields,
+  outgoingTrailers,
+  outgoing,
+} from '../../dataplane/http/outgoing.ts';
 import { CompressedResponse } from './compressed-response.ts';
 import { type Grant, loginRequest } from '../../dataplane/http/login-request.ts';
 import { loginUnavailable, loginTimeoutMs, LoginCheck } from './login-check.ts';
@@ -348,7 +354,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
 
   attemptFailed(failure: AttemptFailure): void {
     this.#attempt = undefined;
-    const isSafe = failure === 'unprocessed' || repeatable.has(this.#forward.request.method);
+    const isSafe = failure === 'unprocessed' || isRepeatable(this.#forward);
     const fault = responseFaults[failure];
     const canResend =
       isSafe &&
@@ -398,12 +404,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
       return;
     }
     const side = new LoginCheck(this, this.#client.peer, login, forward.request.method);
-    const check = new Exchange(
-      this.#context,
-      side,
-      loginRequest(forward, route, login.path),
-      undefined,
-    );
+    const check = new Exchange(this.#context, side, loginRequest(forward, route, login), undefined);
     this.#check = check;
     if (check.begin()) check.flushRequest();
   }
@@ -536,7 +537,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     const protocol =
       route.config.h2c && request.upgrade.toLowerCase() !== 'websocket' ? 'h2c' : 'http1';
     const pool = this.#context.backends.acquire(backend, protocol);
-    const canRepeat = repeatable.has(request.method) && isKeptWhole(request.bodyLength);
+    const canRepeat = isRepeatable(this.#forward) && isKeptWhole(request.bodyLength);
     const attempt = mayReuse ? pool.take(canRepeat) : undefined;
     if (attempt === undefined) {
       this.#connecting = pool.connect(this);
@@ -547,7 +548,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
 
   #send(attempt: Attempt): void {
     this.#attempt = attempt;
-    attempt.begin(this, outgoing(this.#forward, this.#grant?.identity));
+    attempt.begin(this, outgoing(this.#forward, this.#grant));
     this.#body?.sendTo(attempt);
   }
 
@@ -579,8 +580,12 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
 
   #respond(given: ResponseHead): void {
     const { route, request } = this.#forward;
-    const edit = this.#check === undefined ? route.responseEdit : route.refusalEdit;
-    const fields = responseFields(edit, given.fields, this.#grant?.cookies);
+    const isPage = this.#check === undefined;
+    const edit = isPage ? route.responseEdit : route.refusalEdit;
+    // The route's own rules come later, so they win.
+    const isHidden = isPage && isPrivate(this.#forward, this.#client.peer);
+    const lines = isHidden ? privateFields(given.fields) : given.fields;
+    const fields = responseFields(edit, lines, this.#grant?.cookies);
     const head = this.#withCookie(fields === given.fields ? given : { ...given, fields });
     if (route.config.rules?.compress === true) {
       this.#compressed = new CompressedResponse(this.#context.compressors, this.#client, this);
@@ -674,4 +679,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
       limit: this.#hasTimedOut ? routeLabel(timeoutLabel, route.config.name) : undefined,
     });
   }
+}
+
+/** A login check changes nothing, whatever its method. */
+function isRepeatable({ request, isLoginCheck }: Forward): boolean {
+  return isLoginCheck ?? repeatable.has(request.method);
 }

@@ -24,7 +24,7 @@ export class LoginCheck implements ClientSide {
   readonly peer: Peer;
   readonly #visitor: Visitor;
   readonly #login: ForwardAuth;
-  /** The service is asked with GET, so its refusal of a HEAD request has a body. */
+  /** A service that is asked with GET refuses a HEAD request with a body. */
   readonly #dropsBody: boolean;
   #grant: Grant | undefined;
 

@@ -159,7 +159,7 @@ const access: KeyTexts = {
   },
   'route.auth': {
     about:
-      'Asks visitors for a user name and a password (HTTP basic authentication). The named secret holds an `htpasswd` file, and the project declares it under its top-level `secrets`. Use it only with HTTPS.',
+      'Asks visitors for a user name and a password (HTTP basic authentication). The named secret holds an `htpasswd` file, and the project declares it under its top-level `secrets`. It needs HTTPS on its host, or an explicit `tls: off`.',
     example: route('tls: auto, auth: "secret:staff"'),
   },
   'route.rate_limit': {
@@ -185,7 +185,7 @@ const access: KeyTexts = {
   },
   'route.identity_headers': {
     about:
-      "Lists the headers that the proxy copies from the login service's answer into the request, such as the user's name. The proxy removes a visitor's own copies of them, so list every header that your application believes.",
+      "Lists the headers that the proxy copies from the login service's answer into the request, such as the user's name. The proxy removes a visitor's own copies of them, and of the usual identity headers such as `Remote-User`.",
     example: routeWith('forward_auth: login:4180/', 'identity_headers: [X-Auth-Request-User]'),
   },
   'route.open': {

@@ -3,10 +3,11 @@ import { describe, expect, test } from 'vitest';
 
 import { Capability } from '../../../../common/pure/capabilities.ts';
 import { overlaySetOf } from '../../../../manager/agents/dispatcher/overlay-set.ts';
-import { newRouteSettings } from '../../../../proto/gen/specs.ts';
+import { newRouteSettings, UnnamedTls } from '../../../../proto/gen/specs.ts';
 import { proxyRoutes } from '../../../../worker/dataplane/http/proxy-routes.ts';
 import { spec, context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { refusalFindings } from '../../../../manager/reports/problems/refusals.ts';
 import { topologyOf } from '../../../../manager/agents/dispatcher/topology.ts';
 import { withTrustedTasks } from '../../../../worker/dataplane/http/trusted-tasks.ts';
@@ -579,5 +580,33 @@ describe('an error page', () => {
       'label shoal.http.error-page: the page has 33000 bytes',
     );
     expect(await new Rig().errorsOf(labelled('./e.html'))).toContain("must hold the page's HTML");
+  });
+});
+
+describe('a password on a route that does not name tls', () => {
+  const more = { secrets: { staff: { name: 'shop_staff', content: 'ann:right' } } };
+  const admin = (keys = {}) =>
+    routed({ host: 'a.test', path: '/a', auth: 'secret:staff', ...keys });
+  const refusal = /password of a.test would travel over plain HTTP.*"tls: auto".*"tls: off"/;
+
+  test('needs a certificate of its host, or tls: off', async () => {
+    const rig = new Rig();
+    expect(await rig.errorsOf({ admin: admin() }, more)).toMatch(refusal);
+    await rig.deploy({ admin: admin({ tls: 'off' }) }, more);
+    expect(rig.routeOf('admin').guards.unnamedTls).toBe(UnnamedTls.tlsNamed);
+    await rig.deploy({ admin: admin(), ...site({ host: '*.test', tls: 'internal' }) }, more);
+    expect(rig.routeOf('admin').guards.unnamedTls).toBe(UnnamedTls.tlsRequired);
+    expect(await rig.errorsOf({ admin: admin(), ...site({}) }, more)).toMatch(refusal);
+  });
+
+  test('of 0.7.0 can be updated and rolled back, until its route changes', async () => {
+    const rig = new Rig({ level: 7 });
+    await rig.deploy({ admin: admin() }, more);
+    const value = { ...rig.view.cluster().lifecycle, level: 8 };
+    rig.fixture.change({ ops: [putValue('c1', { kind: 'clusterLifecycle', value })] });
+    expect(rig.routeOf('admin').guards.unnamedTls).toBe(UnnamedTls.tlsPreferred);
+    const updated = await rig.deploy({ admin: { ...admin(), image: 'admin:2' } }, more);
+    expect([updated.State, (await rig.rollBack()).State]).toEqual(['succeeded', 'succeeded']);
+    expect(await rig.errorsOf({ admin: admin({ compress: true }) }, more)).toMatch(refusal);
   });
 });

@@ -562,17 +562,17 @@ describe('what the host shares', () => {
     ]);
   });
 
-  test("an allow that covers containers is a risk beside another stack's token", async () => {
+  test("an allow that names the subnet of containers is a risk beside another stack's token", async () => {
     const rig = new Rig();
     await rig.deploy({
       wide: host('a.test', { 'shoal.http.allow': '10.0.0.0/8' }),
-      narrow: host('b.test', { 'shoal.http.allow': '10.1.0.0/16' }),
+      exact: host('b.test', { 'shoal.http.allow': '10.219.0.0/19' }),
     });
     rig.addToken('shop');
     expect(await rig.risks('allow-admits-containers')).toEqual([]);
     rig.addToken('blog');
     expect(await rig.risks('allow-admits-containers')).toEqual([
-      expect.stringContaining('shop_wide'),
+      expect.stringContaining('shop_exact'),
     ]);
   });
 
@@ -588,9 +588,11 @@ describe('what the host shares', () => {
     expect(await causes()).toEqual([expect.stringMatching(/address of \S*2, .* load balancer/)]);
     await rig.deploy(allowing('192.168.8.0/24'));
     expect(await causes()).toEqual([]);
-    await rig.api.routes.updateSettings(context, { trustedProxies: ['10.0.0.0/8'] });
+    await rig.api.routes.updateSettings(context, { trustedProxies: ['10.219.0.0/19'] });
     expect(await causes()).toEqual([expect.stringContaining('can run containers')]);
-    await rig.deploy(allowing('192.168.8.0/24', { 'shoal.http.auth': 'secret:users' }));
+    await rig.deploy(
+      allowing('192.168.8.0/24', { 'shoal.http.auth': 'secret:users', 'shoal.http.tls': 'off' }),
+    );
     expect(await causes()).toEqual([]);
   });
 });

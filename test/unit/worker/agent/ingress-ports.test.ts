@@ -68,6 +68,7 @@ function makeNode() {
     kernel: {
       whenStarted: () => kernel.started,
       hasRoute: (address) => kernel.routes.has(address),
+      bridgeSubnets: ['172.17.0.1/16'],
       setOpenPorts: () => undefined,
       setBoundPorts: (keys) => Promise.resolve(void kernel.bound.push([...keys])),
       drained: () => Promise.resolve(),

@@ -18,7 +18,12 @@ import {
   newProxyStats,
   newProxyRoute,
 } from '../../../../proto/gen/node.ts';
-import { newRouteRules, newPortConfig, PortProtocol } from '../../../../proto/gen/specs.ts';
+import {
+  newRouteGuards,
+  newRouteRules,
+  newPortConfig,
+  PortProtocol,
+} from '../../../../proto/gen/specs.ts';
 import { Channel, proxyProtocol } from '../../../../worker/proxy/channel.ts';
 import { ProxyClient, type ProxySpawner } from '../../../../worker/proxy/client.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -256,6 +261,11 @@ describe('ProxyClient', () => {
     ['0.5.0', {}, { timeoutMs: 300_000 }],
     ['0.6.0', { hasNamedRoutes: true }, { rules: newRouteRules() }],
     ['0.6.0 without a CDN', { hasNamedRoutes: true }, {}, ['192.0.2.1']],
+    [
+      '0.7.0',
+      { hasNamedRoutes: true, hasRouteRules: true },
+      { guards: newRouteGuards({ authSecret: 's' }) },
+    ],
   ])(
     'keeps the proxy of %s until a route needs a newer one',
     async (_, hello, route, trustedProxies = []) => {
@@ -268,7 +278,8 @@ describe('ProxyClient', () => {
         });
       const daemon = stage.daemon();
       await stage.clock.advance(1000);
-      expect(daemon.status()).toMatchObject({ running: true, lacksRules: true });
+      expect(daemon.status().running).toBe(true);
+      expect(daemon.status().lacksRules).toBe(hello.hasRouteRules ? undefined : true);
       expect(old.messages).not.toContain('stop');
       const http = newProxyHttp({ httpPort: 81, routes: [newProxyRoute(route)], trustedProxies });
       expect(await stage.during(daemon.apply(5, [], never, http))).toMatchObject({ version: 5 });

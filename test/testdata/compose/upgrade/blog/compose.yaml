@@ -11,7 +11,7 @@ services:
     depends_on: [db]
     volumes: ['./motto.txt:/motto.txt:ro']
     x-shoal:
-      route: { host: '${COMPOSE_PROJECT_NAME}.test', port: 80, tls: internal, allow: [10.0.0.0/8] }
+      route: { host: '${COMPOSE_PROJECT_NAME}.test', port: 80, tls: internal, max_body: 10m }
 
 secrets:
   motto: { file: motto.txt }

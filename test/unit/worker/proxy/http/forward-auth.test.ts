@@ -52,7 +52,7 @@ it('asks about the request that is routed, whatever a trusted proxy claims', asy
   ]);
   expect(stage.task.text).toMatch(/^DELETE \/a\?b .*\r\nremote-user: ann\r\n.*body$/s);
   expect(stage.task.text).not.toContain('X-Other');
-  expect([client.text, stage.accessLog.length]).toEqual([ok, 1]);
+  expect([statuses(client), stage.accessLog.length]).toEqual([[200], 1]);
 });
 
 it.each([
@@ -67,6 +67,54 @@ it.each([
   expect(stage.arrivals.at(-1).task).toBe(1);
   expect(stage.task.text).toMatch(/\r\n0\r\n\r\n$/);
   expect(stage.task.text).not.toContain('forged');
+});
+
+it.each([
+  ['the route with the login', '/'],
+  ['another route of the service', '/open'],
+])('removes the usual identity headers without identity_headers on %s', async (_, path) => {
+  const guards = specs.newRouteGuards({ forwardAuth: { ...forwardAuth, headers: [] } });
+  const routes = [
+    guarded({ guards, rules: specs.newRouteRules() }),
+    route([1], { name: 'open', pathPrefix: '/open' }),
+    login(),
+  ];
+  await using stage = await start('HTTP/1.1 204 OK\r\n\r\n', routes, trusted);
+  const lines = ['Remote-User', 'Remote_Groups', 'X-Auth-Request-Email', 'X-authentik-uid']
+    .concat(['X-WEBAUTH-USER', 'X_Webauth_User', 'X-Forwarded-User', 'X-User-Id', 'X-Email'])
+    .map((name) => `${name}: forged`);
+  await stage.send(head(`GET ${path}`, ...lines, 'X-Auth-Token: own'));
+  expect(stage.arrivals.map(({ peer }) => peer.text).join()).not.toContain('forged');
+  expect(stage.task.text).toContain('X-Auth-Token: own');
+});
+
+it('leaves the usual identity headers to a service without a login', async () => {
+  await using stage = await start(admit, [route([1])]);
+  await stage.send(head('GET /', 'Remote-User: own'));
+  expect(stage.task.text).toContain('Remote-User: own');
+});
+
+it("removes the headers that the login's answer has, except those of the transport", async () => {
+  const own = ['User-Agent: curl', 'Content-Type: text/plain', 'X-Forwarded-Proto: https'];
+  const answer = ['HTTP/1.1 204 OK', 'X-Tenant: a', 'X-Forwarded-Team: b', ...own, '\r\n'];
+  await using stage = await start(answer.join('\r\n'), undefined, trusted);
+  const forged = ['X-Tenant', 'x_tenant', 'X-Forwarded-Team'].map((name) => `${name}: forged`);
+  const first = head('POST /', ...forged, ...own, 'Transfer-Encoding: chunked');
+  await stage.send(`${first}0\r\nX-Tenant: forged\r\n\r\n`);
+  expect(stage.task.text).not.toContain('forged');
+  for (const line of own) expect(stage.task.text.toLowerCase()).toContain(line.toLowerCase());
+});
+
+it.each([
+  [4180, '/', 'DELETE'],
+  [80, '/oauth2/auth?allowed_groups=a', 'DELETE'],
+  [80, '/api/authz/forward-auth', 'GET'],
+])('asks the login at %i%s about a DELETE with %s', async (port, path, method) => {
+  const guards = specs.newRouteGuards({ forwardAuth: { ...forwardAuth, port, path } });
+  await using stage = await start(admit, [guarded({ guards }), login([2], { port })]);
+  await stage.send(`${head('DELETE /a', 'Content-Length: 4')}body`);
+  expect(stage.arrivals[0].peer.text).toMatch(new RegExp(`^${method} .*\r\n\r\n$`, 's'));
+  expect(stage.task.text).toMatch(/^DELETE \/a .*body$/s);
 });
 
 it('lets no visitor remove the identity through Connection', async () => {
@@ -233,24 +281,41 @@ it.each([{ forwardAuth }, { allow: ['192.0.2.1'] }, { authSecret: 's', authSecre
   },
 );
 
-it.each([
-  ['Set-Cookie: a=1\r\n', ['Cache-Control: private, max-age=600, no-transform']],
-  ['', undefined],
-])(
-  'makes a public response private only with a cookie of the login: %j',
-  async (cookie, expected) => {
-    const caching = [
-      'Cache-Control: public, max-age=600, s-maxage=900',
-      'cache-control: private="a, b", no-transform',
-      'CDN-Cache-Control: max-age=600',
-      'Surrogate-Control: max-age=600',
-    ];
-    await using stage = await start('');
+describe('a response that the application makes public', () => {
+  const caching = [
+    'Cache-Control: public, max-age=600, s-maxage=900',
+    'cache-control: private="a, b", no-transform',
+    'CDN-Cache-Control: max-age=600',
+    'Surrogate-Control: max-age=600',
+  ];
+  const hidden = ['Cache-Control: private, max-age=600, no-transform'];
+  const responseHeaders = [specs.newHeaderRule({ name: 'Cache-Control', value: 'public' })];
+  const ruled = guarded({ rules: { ...rules, responseHeaders } });
+  const only = (guards) => route([1], { guards: specs.newRouteGuards(guards) });
+
+  it.each([
+    ['is private behind a login', guarded(), '', hidden],
+    ['is private behind a password', only({ authSecret: 's', authSecretId: 's' }), '', hidden],
+    ['is private behind an allow list and a CDN', only({ allow: ['192.0.2.1'] }), '', hidden],
+    ['stays public behind a limit', only({ connections: 5 }), '', caching],
+    ["follows the route's rule", ruled, '', ['Cache-Control: public']],
+    [
+      'is private with a cookie of the login',
+      ruled,
+      'Set-Cookie: a=1\r\n',
+      ['Cache-Control: private'],
+    ],
+  ])('%s', async (_, config, cookie, expected) => {
+    await using stage = await start('', [config, login()], trusted);
+    const userLists = [{ secretId: 's', users: [{ name: 'a', password: 'b' }] }];
+    stage.proxy.setCertificates(newProxyCertificates({ userLists }));
     stage.answer = ({ task, peer }) =>
       peer.say(`HTTP/1.1 204 OK\r\n${task === 2 ? cookie : `${caching.join('\r\n')}\r\n`}\r\n`);
-    expect((await stage.send(head())).text.match(/^.*-control:.*/gim)).toEqual(expected ?? caching);
-  },
-);
+    const lines = [`Authorization: Basic ${btoa('a:b')}`, 'X-Forwarded-For: 192.0.2.1'];
+    const { text } = await stage.send(head('GET /', ...lines));
+    expect(text.match(/^.*-control:.*/gim)).toEqual(expected);
+  });
+});
 
 it('gives the login service credentials, but no identity header of either service', async () => {
   const naming = (...identityHeaders) => ({ rules: specs.newRouteRules({ identityHeaders }) });

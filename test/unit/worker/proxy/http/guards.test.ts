@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { encodeBase64 } from '../../../../../common/pure/base64.ts';
 import { encodeUtf8 } from '../../../../../common/pure/utf8.ts';
 import { newProxyCertificates, newProxyChallenge } from '../../../../../proto/gen/node.ts';
-import { newRouteGuards } from '../../../../../proto/gen/specs.ts';
+import { newRouteGuards, UnnamedTls } from '../../../../../proto/gen/specs.ts';
 import {
   RateLimiter,
   rateLimiterGeneration,
@@ -36,6 +36,53 @@ async function each(stage, ...texts) {
   for (const text of texts) codes.push(statuses(await stage.send(text))[0] ?? 0);
   return codes;
 }
+
+describe('a container', () => {
+  const containerSubnets = ['192.168.0.1/24'];
+
+  it.each([
+    ['192.168.0.0/16', 403],
+    ['192.168.0.0/24', 200],
+    ['192.168.0.9', 200],
+    ['0.0.0.0/0', 200],
+  ])('gets from allow: %s the status %i', async (range, status) => {
+    await using stage = await guarded({ allow: [range] }, { containerSubnets });
+    expect(await each(stage, head())).toEqual([status]);
+  });
+
+  it.each([
+    ['192.168.0.0/16', [403, 400]],
+    ['192.168.0.0/24', [200, 200]],
+  ])('that names an allowed client as a proxy in %s gets %j', async (range, expected) => {
+    const guards = { allow: ['192.0.2.1'] };
+    await using http = await guarded(guards, { containerSubnets, trustedProxies: [range] });
+    await using tcp = await guarded(guards, { containerSubnets, proxyProtocolFrom: [range] });
+    const relayed = await each(http, from('192.0.2.1'));
+    expect([...relayed, ...(await each(tcp, announce('192.0.2.1') + head()))]).toEqual(expected);
+  });
+});
+
+describe('a password on a route that does not name tls', () => {
+  const { tlsNamed, tlsPreferred, tlsRequired } = UnnamedTls;
+  const secure = head('GET /', 'X-Forwarded-Proto: https');
+
+  it.each([
+    ['with tls: off', tlsNamed, true, {}, [401, 401]],
+    ['of 0.7.0', tlsPreferred, true, {}, [308, 401]],
+    ['of 0.7.0 without a certificate', tlsPreferred, false, {}, [401, 401]],
+    ['that is new', tlsRequired, true, {}, [308, 403]],
+    ['that is new, behind a CDN', tlsRequired, true, trusted, [308, 401]],
+    ['that has lost its certificate', tlsRequired, false, trusted, [503, 401]],
+  ])('%s', async (_, unnamedTls, tls, settings, expected) => {
+    await using stage = await Stage.start(1);
+    const own = route([1], { guards: newRouteGuards({ ...auth, unnamedTls }) });
+    await stage.route([own, route([1], { name: 'b', pathPrefix: '/b', tls })], settings);
+    stage.proxy.setCertificates(newProxyCertificates({ userLists }));
+    expect(await each(stage, head(), secure)).toEqual(expected);
+    const { text } = await stage.send(head('GET /a?b'));
+    expect(text.includes('Location: https://web.test/a?b')).toBe(expected[0] === 308);
+  });
+});
 
 describe('the allow-list', () => {
   const allow = ['10.1.0.0/16', '2001:db8::/32'];
