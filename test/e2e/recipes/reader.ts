@@ -73,7 +73,7 @@ export class Reader {
 }
 
 function withStandIns(text: string, services: StandIns['services']): string {
-  const project = parse(text);
+  const project = parse(text, { merge: true });
   return JSON.stringify(merge(project, { services: services[project.name] }));
 }
 

@@ -16,6 +16,9 @@ function serveApp(): void {
   app.get('/real-ip', ({ protocol, headers }, response) => {
     response.send(`${headers['x-real-ip']} ${protocol}`);
   });
+  app.get('/pages/headers', ({ headers }, response) => {
+    response.set('Cache-Control', 'public, max-age=60').json(headers);
+  });
   app.use(({ headers }, response) => {
     const text = '<p>Some text that compresses well.</p>'.repeat(2000);
     response.send(`<title>Wiki</title><h1>Hello ${headers['x-auth-request-email']}</h1>${text}`);
@@ -23,7 +26,7 @@ function serveApp(): void {
   app.listen(port);
 }
 
-/** An OpenID provider with three users. The authorization code is the user's name. */
+/** An OpenID provider with three users. The authorization code is the user's name. Like Keycloak, it refuses the scope `groups`. */
 function serveProvider(): void {
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
@@ -42,11 +45,12 @@ function serveProvider(): void {
     const state = encodeURIComponent(searchParams.get('state') ?? '');
     const link = (name: string) =>
       `<a href="${searchParams.get('redirect_uri')}?code=${name}&state=${state}">Sign in as ${name}</a>`;
+    const names = searchParams.get('scope')?.includes('groups') ? [] : Object.keys(users);
     const isPage = pathname === '/authorize';
     response.setHeader('content-type', isPage ? 'text/html' : 'application/json');
     response.end(
       isPage
-        ? Object.keys(users).map(link).join(' ')
+        ? names.map(link).join(' ') || 'invalid_scope'
         : JSON.stringify({ keys, id_token, access_token: 'token', token_type: 'Bearer' }),
     );
   };
