@@ -6,6 +6,7 @@ import {
   newRouteGuards,
   newRouteRules,
   RouteTls,
+  UnnamedTls,
   type HttpRoute,
   type ServiceSpec,
 } from '../../proto/gen/specs.ts';
@@ -165,6 +166,8 @@ function guarded(own: LabelledRoute, { source, guards: taken }: Need): LabelledR
   }
   let guards = own.route.guards ?? newRouteGuards();
   for (const guard of taken) guards = { ...guards, ...guardOf(source.route, guard) };
+  if (takesTls)
+    guards = { ...guards, unnamedTls: source.route.guards?.unnamedTls ?? UnnamedTls.tlsNamed };
   const { tls, tlsSecret, tlsSecretId } = takesTls ? source.route : own.route;
   const rules = own.route.rules ?? (guards.forwardAuth && newRouteRules());
   return { route: { ...own.route, guards, rules, tls, tlsSecret, tlsSecretId }, labels };

@@ -599,6 +599,15 @@ describe('a password on a route that does not name tls', () => {
     expect(await rig.errorsOf({ admin: admin(), ...site({}) }, more)).toMatch(refusal);
   });
 
+  test('still needs HTTPS after a rollback has kept it', async () => {
+    const rig = new Rig();
+    const web = site({ tls: 'internal' });
+    await rig.deploy({ admin: routed({ host: 'a.test', path: '/a' }), ...web }, more);
+    await rig.deploy({ admin: { ...admin(), image: 'admin:crash' }, ...web }, more);
+    expect(rig.named('admin').current.spec.task.container.image).toMatch(/^admin:1/);
+    expect(rig.routeOf('admin').guards.unnamedTls).toBe(UnnamedTls.tlsRequired);
+  });
+
   test('of 0.7.0 can be updated and rolled back, until its route changes', async () => {
     const rig = new Rig({ level: 7 });
     await rig.deploy({ admin: admin() }, more);
