@@ -56,6 +56,7 @@ export interface ComposeService {
   readonly ports?: readonly ComposePort[];
   readonly expose?: readonly string[];
   readonly links?: readonly string[];
+  readonly external_links?: readonly string[];
   /** Entries of the form `NAME=ADDRESS`. */
   readonly extra_hosts?: readonly string[];
   readonly dns?: readonly string[];

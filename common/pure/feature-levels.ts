@@ -297,6 +297,8 @@ export const featureLevel = {
   neededCheckpoints: 8,
   /** A port is open only inside the cluster, or on every address on purpose. A copy of a stack is closed to visitors. */
   privatePorts: 8,
+  /** A stack records the DNS names that its project declares, and a task has its own links. */
+  declaredNames: 8,
   /** A database whose new version fails before it has had a client returns to its old one. */
   databaseReturns: 8,
   /** A backup of the cluster records the number of its API tokens. */

@@ -1,10 +1,10 @@
 // The cluster level that a label needs. The managers and the client refuse by the same rule.
-import { HookLabel, knownLabels, ownersLabel } from './labels.ts';
+import { HookLabel, knownLabels, linksLabel, ownersLabel } from './labels.ts';
 import { plainLabel } from './route-names.ts';
 import { featureLevel, type Feature } from './feature-levels.ts';
 
 /** Release 0.3.0 deploys the Compose files from which these labels are made, and that keeps working. */
-const optionalLabels: readonly string[] = [HookLabel.pre_stop, ownersLabel];
+const optionalLabels: readonly string[] = [HookLabel.pre_stop, ownersLabel, linksLabel];
 
 const featureOfLabel: ReadonlyMap<string, Feature> = new Map(
   knownLabels

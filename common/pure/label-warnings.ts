@@ -1,5 +1,5 @@
 import { nearWord } from './edit-distance.ts';
-import { serviceLabels } from './labels.ts';
+import { knownLabels, serviceLabels } from './labels.ts';
 import { routeLabel, plainLabel, isRouteLabel } from './route-names.ts';
 
 /** Explains why `docker service create` does not return. */
@@ -10,35 +10,52 @@ export const scheduledJobWarning =
 const warningsMax = 20;
 const nameLengthMax = 100;
 
-/** Returns a warning for each `shoal.*` label that is unknown or in the wrong place. */
-export function labelWarnings(
-  ofService: Iterable<string>,
-  containerLabels: Iterable<string>,
-): string[] {
-  const ofContainer = [...containerLabels];
-  const unknown = [...new Set([...ofService, ...ofContainer])]
-    .filter((name) => /^\s*shoal\./i.test(name) && !serviceLabels.has(plainLabel(name)))
-    .slice(0, warningsMax)
-    .map((name) => name.slice(0, nameLengthMax))
-    .map((name) => `unknown label ${JSON.stringify(name)} has no effect${labelHint(name)}`);
+/** A label that has no effect. The message says what to do. */
+interface LabelFault {
+  readonly label: string;
+  readonly message: string;
+}
+
+/** Finds the `shoal.*` labels of a service and of its container that are unknown or in the wrong place. */
+export function serviceLabelFaults(
+  ofService: readonly string[],
+  ofContainer: readonly string[],
+): LabelFault[] {
   const misplaced = ofContainer
     .filter(
       (name) => serviceLabels.has(plainLabel(name)) && serviceLabels.get(name)?.on === undefined,
     )
-    .map(
-      (name) =>
-        `container label ${name} has no effect: set it on the service (--label, or deploy.labels in a stack file)`,
-    );
-  return [...unknown, ...misplaced];
+    .map((label) => ({
+      label,
+      message: `container label ${label} has no effect: set it on the service (--label, or deploy.labels in a stack file)`,
+    }));
+  return [...unknownLabels(new Set([...ofService, ...ofContainer]), 'service'), ...misplaced];
 }
 
-/** Names the known label that a mistyped one resembles, if there is one. */
-function labelHint(name: string): string {
+/** Finds the `shoal.*` labels that Shoal does not read on this kind of object. */
+export function unknownLabels(
+  names: Iterable<string>,
+  kind: 'service' | 'volume' | 'node' | 'cluster',
+): LabelFault[] {
+  const own = knownLabels.filter(({ on }) => on === kind).map(({ name }) => name);
+  const known = kind === 'service' ? [...serviceLabels.keys()] : own;
+  return [...names]
+    .filter((name) => /^\s*shoal\./i.test(name) && !known.includes(plainLabel(name)))
+    .slice(0, warningsMax)
+    .map((name) => name.slice(0, nameLengthMax))
+    .map((label) => ({
+      label,
+      message: `unknown ${kind} label ${JSON.stringify(label)}: ${labelHint(label, known)}`,
+    }));
+}
+
+/** Says what to do about an unknown label. */
+function labelHint(name: string, known: readonly string[]): string {
+  const other = knownLabels.find((one) => one.name === plainLabel(name));
+  if (other !== undefined) return `it belongs on a ${other.on ?? 'service'}`;
   const route = /^shoal\.http\.([^.]+)\./.exec(name.toLowerCase())?.[1];
-  const labels = [...serviceLabels.keys()].map((one) =>
-    isRouteLabel(one) ? routeLabel(one, route) : one,
-  );
+  const labels = known.map((one) => (isRouteLabel(one) ? routeLabel(one, route) : one));
   const bare = (label: string): string => label.trim().slice('shoal.'.length);
   const near = nearWord(bare(name), labels.map(bare));
-  return near === undefined ? '' : `: did you mean shoal.${near}?`;
+  return near === undefined ? 'remove it' : `did you mean shoal.${near}?`;
 }

@@ -420,6 +420,13 @@ const groups = {
       owners: { name: 'shoal.files.owners', values: 'UID:GID:MODE:/TARGET, separated by commas' },
     },
   },
+  links: {
+    page: '../reference/networking.md#links',
+    feature: 'declaredNames',
+    on: 'container',
+    replacesTasks: 'yes',
+    labels: { links: { name: 'shoal.dns.links', values: 'NAME:ALIAS, separated by commas' } },
+  },
   node: {
     page: 'volumes.md#move-it',
     feature: 'volumes',
@@ -519,6 +526,7 @@ export const standbyLabel: string = groups.standbys.labels.size.name;
 export const groupLabel: string = groups.placementGroups.labels.group.name;
 export const filesLabel: string = groups.files.labels.files.name;
 export const ownersLabel: string = groups.owners.labels.owners.name;
+export const linksLabel: string = groups.links.labels.links.name;
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
 export const rebootLabel: string = groups.node.labels.reboot.name;
 export const replacesLabel: string = groups.successors.labels.replaces.name;

@@ -17,9 +17,16 @@ export function reservedNames(view: StoreView, stack: StackRow): readonly Reserv
   return [...(failedInPlace(stack)?.addedNames ?? []), ...changed];
 }
 
+/** The names that the stack's project declares. A deploy of Shoal 0.7.0 has recorded only those of the regular services. */
+export function declaredNames(stack: StackRow | undefined): readonly string[] {
+  const { names = [], updates } = stack?.memory ?? {};
+  return names.length > 0 ? names : (updates?.services.map((name) => name.toLowerCase()) ?? []);
+}
+
 /** True if an event can change which names are reserved. */
 export function affectsNames({ table, before, after }: StoreEvent): boolean {
   if (table !== Table.stacks) return false;
+  if (declaredNames(before).join() !== declaredNames(after).join()) return true;
   return [activeRelease, failedInPlace].some((find) => find(before)?.id !== find(after)?.id);
 }
 

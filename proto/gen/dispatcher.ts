@@ -3106,6 +3106,8 @@ export interface EndpointSet {
   readonly holdsRequests: boolean;
   /** The service's stack, or empty. */
   readonly stack: string;
+  /** Names in lower case that never lead the containers of `stack` to another stack. */
+  readonly declaredNames: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3129,6 +3131,7 @@ export function newEndpointSet(fields: Partial<EndpointSet> = {}): EndpointSet {
     trialVersion: fields.trialVersion ?? 0,
     holdsRequests: fields.holdsRequests ?? false,
     stack: fields.stack ?? '',
+    declaredNames: fields.declaredNames ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3198,10 +3201,11 @@ export function writeEndpointSet(writer: Writer, value: EndpointSet): void {
   if (value.trialVersion !== 0) writer.uint64(736, value.trialVersion, 'EndpointSet.trialVersion');
   if (value.holdsRequests) writer.bool(800, value.holdsRequests);
   if (value.stack !== '') writer.string(3442, value.stack);
+  for (const item of value.declaredNames) writer.string(10082, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 90, 92, 100, 430];
+const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 90, 92, 100, 430, 1260];
 
 export function readEndpointSet(reader: Reader): EndpointSet {
   const value: Draft<EndpointSet> = {
@@ -3221,6 +3225,7 @@ export function readEndpointSet(reader: Reader): EndpointSet {
     trialVersion: 0,
     holdsRequests: false,
     stack: '',
+    declaredNames: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3300,6 +3305,9 @@ export function readEndpointSet(reader: Reader): EndpointSet {
         break;
       case 3442:
         value.stack = reader.string('stack');
+        break;
+      case 10082:
+        value.declaredNames = reader.added('declaredNames', value.declaredNames, reader.string('declaredNames'));
         break;
       default:
         unknown = reader.skip(tag, endpointSetFields, unknown);
@@ -3471,6 +3479,8 @@ export interface NetworkMember {
   readonly presence: Presence;
   /** See `TaskSpec.is_isolated`. */
   readonly isIsolated: boolean;
+  /** For this member's queries alone: the name to look up in place of each alias, both in lower case. */
+  readonly links: ReadonlyMap<string, string>;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3489,6 +3499,7 @@ export function newNetworkMember(fields: Partial<NetworkMember> = {}): NetworkMe
     ownsNames: fields.ownsNames ?? false,
     presence: fields.presence ?? Presence.present,
     isIsolated: fields.isIsolated ?? false,
+    links: fields.links ?? noEntries,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3521,10 +3532,11 @@ export function writeNetworkMember(writer: Writer, value: NetworkMember): void {
   if (value.ownsNames) writer.bool(4320, value.ownsNames);
   if (value.presence !== Presence.present) writer.int32(4720, value.presence, 'NetworkMember.presence');
   if (value.isIsolated) writer.bool(6720, value.isIsolated);
+  writer.stringMap(10082, value.links);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 540, 590, 840];
+const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 540, 590, 840, 1260];
 
 export function readNetworkMember(reader: Reader): NetworkMember {
   const value: Draft<NetworkMember> = {
@@ -3539,6 +3551,7 @@ export function readNetworkMember(reader: Reader): NetworkMember {
     ownsNames: false,
     presence: Presence.present,
     isIsolated: false,
+    links: noEntries,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3579,6 +3592,9 @@ export function readNetworkMember(reader: Reader): NetworkMember {
         break;
       case 6720:
         value.isIsolated = reader.bool('isIsolated');
+        break;
+      case 10082:
+        value.links = reader.stringEntry('links', value.links);
         break;
       default:
         unknown = reader.skip(tag, networkMemberFields, unknown);

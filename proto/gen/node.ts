@@ -1114,6 +1114,8 @@ export interface ProxyHello {
   readonly hasRouteRules: boolean;
   /** The proxy removes the usual identity headers, makes guarded pages private, and reads `container_subnets` and `RouteGuards.unnamed_tls`. */
   readonly hasPrivateRoutes: boolean;
+  /** The proxy's DNS server reads `declared_names` and `links`. */
+  readonly hasDeclaredNames: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1130,6 +1132,7 @@ export function newProxyHello(fields: Partial<ProxyHello> = {}): ProxyHello {
     hasOwnNames: fields.hasOwnNames ?? false,
     hasRouteRules: fields.hasRouteRules ?? false,
     hasPrivateRoutes: fields.hasPrivateRoutes ?? false,
+    hasDeclaredNames: fields.hasDeclaredNames ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1156,10 +1159,11 @@ export function writeProxyHello(writer: Writer, value: ProxyHello): void {
   if (value.hasOwnNames) writer.bool(56, value.hasOwnNames);
   if (value.hasRouteRules) writer.bool(64, value.hasRouteRules);
   if (value.hasPrivateRoutes) writer.bool(72, value.hasPrivateRoutes);
+  if (value.hasDeclaredNames) writer.bool(10080, value.hasDeclaredNames);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyHelloFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const proxyHelloFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 1260];
 
 export function readProxyHello(reader: Reader): ProxyHello {
   const value: Draft<ProxyHello> = {
@@ -1172,6 +1176,7 @@ export function readProxyHello(reader: Reader): ProxyHello {
     hasOwnNames: false,
     hasRouteRules: false,
     hasPrivateRoutes: false,
+    hasDeclaredNames: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1203,6 +1208,9 @@ export function readProxyHello(reader: Reader): ProxyHello {
         break;
       case 72:
         value.hasPrivateRoutes = reader.bool('hasPrivateRoutes');
+        break;
+      case 10080:
+        value.hasDeclaredNames = reader.bool('hasDeclaredNames');
         break;
       default:
         unknown = reader.skip(tag, proxyHelloFields, unknown);

@@ -8170,6 +8170,8 @@ export interface StackMemory {
   readonly updates: UpdateSettings | undefined;
   /** Digests of the client's notes on the last deploy. They need the feature `deployNotes`. */
   readonly noteDigests: readonly string[];
+  /** The DNS names of the project's services, deployed or not. Needs the feature `declaredNames`. */
+  readonly names: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8186,6 +8188,7 @@ export function newStackMemory(fields: Partial<StackMemory> = {}): StackMemory {
     copy: fields.copy,
     updates: fields.updates,
     noteDigests: fields.noteDigests ?? noItems,
+    names: fields.names ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8228,10 +8231,11 @@ export function writeStackMemory(writer: Writer, value: StackMemory): void {
     writer.finish(mark);
   }
   for (const item of value.noteDigests) writer.string(6962, item);
+  for (const item of value.names) writer.string(10082, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151, 740, 840, 841, 870];
+const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151, 740, 840, 841, 870, 1260];
 
 export function readStackMemory(reader: Reader): StackMemory {
   const value: Draft<StackMemory> = {
@@ -8244,6 +8248,7 @@ export function readStackMemory(reader: Reader): StackMemory {
     copy: undefined,
     updates: undefined,
     noteDigests: noItems,
+    names: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8287,6 +8292,9 @@ export function readStackMemory(reader: Reader): StackMemory {
       }
       case 6962:
         value.noteDigests = reader.added('noteDigests', value.noteDigests, reader.string('noteDigests'));
+        break;
+      case 10082:
+        value.names = reader.added('names', value.names, reader.string('names'));
         break;
       default:
         unknown = reader.skip(tag, stackMemoryFields, unknown);

@@ -20,6 +20,8 @@ export interface ReleaseRequest {
   readonly CheckpointPauseSeconds?: number | undefined;
   /** If absent, the stack keeps what it has stored. */
   readonly Updates?: ProjectUpdates | undefined;
+  /** The DNS names of all the project's services, whatever their profile. None leads to another stack. If absent, the stack keeps what it has stored. */
+  readonly Names?: readonly string[] | undefined;
 }
 
 /** What a stack stores for its image updates. It describes the whole project, also in a release of some services. */
@@ -49,6 +51,8 @@ export interface ReleaseService {
   readonly Recreate?: boolean;
   /** A value of `X-Registry-Auth` for the image's registry. It is stored with the service and never shown. Without it, a stored one stays. */
   readonly RegistryAuth?: string | undefined;
+  /** The aliases in `Spec` that it has only for other services' links. The manager drops those that the links do not need. */
+  readonly LinkAliases?: readonly string[] | undefined;
   readonly Volumes?: ReleaseVolumes | undefined;
   /** Shows that the client has applied the stored variables. A stack that has some refuses a service without it. */
   readonly Variables?: ServiceVariables | undefined;

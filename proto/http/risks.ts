@@ -49,10 +49,6 @@ export const riskKinds = {
     when: 'The cluster has a backup location, and the backup program restic on a node is older than 0.14, as on Ubuntu 22.04. That version cannot read compressed backups, so Shoal creates new repositories without compression.',
     until: 'the list of affected nodes changes',
   },
-  'name-borrowed': {
-    when: "A project declares a service that is not deployed, and another stack has a service of the same name on a shared network. When the project's containers connect to that name, they reach the other stack's service.",
-    until: 'the stack is created again',
-  },
   'reboot-due': {
     when: "A node needs a [reboot](../guides/upgrading.md#rebooting-the-nodes) for an update of its system to take effect. Shoal's daemon or proxy still uses a shared library that the update has replaced, or the host has the file `/run/reboot-required`. Nodes check this once a minute.",
     until: 'the list of affected nodes changes',

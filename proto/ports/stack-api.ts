@@ -20,6 +20,7 @@ export interface ProjectService {
   readonly pull: boolean;
   readonly isBuilt?: boolean | undefined;
   readonly recreate?: boolean;
+  readonly linkAliases?: readonly string[];
   /** Absent from a rollback, and from the request of a CLI before 0.4.0. */
   readonly volumeFacts?: VolumeFacts | undefined;
   readonly groupFacts?: ReleaseGroup | undefined;
@@ -50,6 +51,7 @@ export interface Project {
   readonly checkpoint?: CheckpointMode | undefined;
   readonly checkpointLimits?: CheckpointLimits;
   readonly updates?: ProjectUpdates | undefined;
+  readonly names?: readonly string[];
   readonly timeoutSeconds?: number;
   /** Makes the stack a preview with this lifetime. */
   readonly lifetimeMs?: number | undefined;

@@ -114,20 +114,29 @@ test.each([
   ['shoal.gpus', 'shoal.container.gpus'],
   ['Shoal.container.shm_size', 'shoal.container.shm-size'],
   ['shoal.lb.afinity', 'shoal.lb.affinity'],
-])('the label %s gets a warning that names %s', async (name, nearest) => {
-  const json = { Warnings: [`unknown label "${name}" has no effect: did you mean ${nearest}?`] };
-  expect(await create({ Labels: { [name]: 'x', 'shoaling.x': '' } })).toMatchObject({ json });
+  ['shoal.http.auht', 'shoal.http.auth'],
+  ['shoal.http.admin.alow', 'shoal.http.admin.allow'],
+])('the label %s is refused with %s as a hint', async (name, nearest) => {
+  const json = { message: expect.stringContaining(`label "${name}": did you mean ${nearest}?`) };
+  await create({ Labels: { 'shoaling.x': '' } });
+  expect(await create({ Labels: { [name]: 'x' } })).toMatchObject({ status: 400, json });
   expect(await update({ container: { Labels: { [name]: 'x' } } })).toMatchObject({ json });
 });
 
-test('a label that resembles none gets no hint', async () => {
-  const { json } = await create({ Labels: { 'shoal.minify': 'true' } });
-  expect(json).toMatchObject({ Warnings: ['unknown label "shoal.minify" has no effect'] });
+const volumeWith = (Labels) => ({
+  Mounts: [{ Type: 'volume', Source: 'data', Target: '/data', VolumeOptions: { Labels } }],
 });
 
-test('a balancing label on the container gets a warning', async () => {
-  const { json } = await create({ container: { Labels: { 'shoal.lb.mode': 'proxy' } } });
-  expect(json).toMatchObject({ Warnings: [expect.stringContaining('set it on the service')] });
+test.each([
+  ['"shoal.minify": remove it', { Labels: { 'shoal.minify': 'true' } }],
+  ['set it on the service', { container: { Labels: { 'shoal.http.auth': 'secret:users' } } }],
+  ['it belongs on a service', { container: volumeWith({ 'shoal.backup.schedule': '@daily' }) }],
+])('a label without effect is refused with "%s", unless it is stored', async (text, parts) => {
+  expect((await create(parts)).json.message).toContain(text);
+  rig.store.service('s1', { spec: readServiceSpec(new JsonFields(spec(parts))) });
+  expect(await update({ ...parts, Resources: { Limits } })).toMatchObject({ status: 200 });
+  expect(await update({})).toMatchObject({ status: 200 });
+  expect(await update({}, '&rollback=previous')).toMatchObject({ status: 200 });
 });
 
 test('privileges become security options', async () => {

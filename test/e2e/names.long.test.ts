@@ -1,7 +1,7 @@
 // What containers on overlay networks resolve, on a manager and a worker with real engines. Both engines have DNS settings of their own, and the
 // worker's remaps user ids. The steps run in order.
 import { spawn, type ChildProcess } from 'node:child_process';
-import { chmod, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
@@ -285,4 +285,128 @@ test("docker cp works on an ended task, and a removed task's resolv.conf goes", 
   expect(await files()).not.toBe('');
   await docker(manager, 'service rm', ...(await docker(manager, 'service ls -q')).split('\n'));
   await expect.poll(files, patiently).toBe('');
+});
+
+/** Runs `shoal` on a project whose services are on the networks `default` and `front`. */
+async function shoal(name: string, services: object, line: string, ...more: string[]) {
+  const directory = join(manager.node.directory, name);
+  const usual = { image: tools, init: true, networks: ['default', 'front'] };
+  const entries = Object.entries(services).map(([key, one]) => [key, { ...usual, ...one }]);
+  const project = {
+    services: Object.fromEntries(entries),
+    networks: { front: { external: true } },
+  };
+  await mkdir(directory, { recursive: true });
+  await writeFile(join(directory, 'compose.yaml'), JSON.stringify(project));
+  const [verb = '', ...rest] = line.split(' ');
+  return await manager.shoal(verb, '-f', join(directory, 'compose.yaml'), ...rest, ...more);
+}
+
+const on = ({ name }: Host) => ({
+  deploy: { placement: { constraints: [`node.hostname==${name}`] } },
+});
+const taskOf = (host: Host, service: string) =>
+  docker(host, `ps -q -l --filter label=com.docker.swarm.service.name=${service}`);
+
+/** The service whose VIP a task finds under `name`; empty if the name does not resolve. */
+async function reached(host: Host, service: string, name: string): Promise<string> {
+  return await ownerOf(await resolve(host, await taskOf(host, service), name));
+}
+
+async function ownerOf(address = ''): Promise<string> {
+  if (address === '') return '';
+  const ids = (await docker(manager, 'service ls -q')).split('\n');
+  const lines = await docker(
+    manager,
+    'service inspect -f',
+    '{{.Spec.Name}} {{.Endpoint.VirtualIPs}}',
+    ...ids,
+  );
+  return (
+    lines
+      .split('\n')
+      .find((one) => one.includes(` ${address}/`))
+      ?.split(' ')[0] ?? address
+  );
+}
+
+test('project: a declared name never leads to another stack', async () => {
+  const redis = { container_name: 'kv', networks: { front: { aliases: ['cache'] } } };
+  outputOf(
+    await shoal(
+      'blog',
+      { redis: { ...redis, container_name: 'blog-kv', hostname: 'kv' } },
+      'deploy --yes',
+    ),
+  );
+  const app = on(worker);
+  const optional = { app, redis: { ...redis, profiles: ['dev'] } };
+  const answers = async () =>
+    await Promise.all(['redis', 'cache', 'kv'].map((name) => reached(worker, 'shop_app', name)));
+  const expectAll = (service: string) =>
+    expect.poll(answers, patiently).toEqual([service, service, service]);
+  const script = 'for name in redis cache kv blog_redis; do getent hosts $name; done';
+  const oneOff = await shoal('shop', optional, 'compose run --rm app sh -c', script);
+  expect(outputOf(oneOff)).toMatch(/^\S+ +blog_redis$/);
+  outputOf(await shoal('shop', optional, 'deploy --yes'));
+  expect(await answers()).toEqual(['', '', '']);
+  outputOf(await shoal('shop', { app, redis }, 'compose up -d app'));
+  expect(await answers()).toEqual(['', '', '']);
+  const crashing = { app, redis: { ...redis, command: ['sh', '-c', 'exit 1'] } };
+  expect((await shoal('shop', crashing, 'deploy --yes')).code).not.toBe(0);
+  await expectAll('');
+  outputOf(await shoal('shop', { app, redis }, 'deploy --yes'));
+  await expectAll('shop_redis');
+  await docker(manager, 'service rm shop_redis');
+  await expectAll('');
+  outputOf(await shoal('shop', { app }, 'deploy --yes'));
+  await expectAll('blog_redis');
+});
+
+test('project: the alias of a link holds for its service alone', async () => {
+  const services = {
+    db: on(manager),
+    testdb: {},
+    web: { ...on(worker), links: ['db:store'] },
+    tests: { ...on(manager), links: ['testdb:store'], external_links: ['lab_db:live'] },
+  };
+  outputOf(await shoal('lab', services, 'deploy --yes'));
+  for (const [host, service, target] of [
+    [worker, 'lab_web', 'lab_db'],
+    [manager, 'lab_tests', 'lab_testdb'],
+  ] as const) {
+    const addresses = await docker(host, `exec ${await taskOf(host, service)} dig +short store`);
+    expect(await Promise.all(addresses.split('\n').map((one) => ownerOf(one)))).toEqual([target]);
+  }
+  expect(await reached(manager, 'lab_tests', 'live')).toBe('lab_db');
+  expect(await reached(manager, 'lab_db', 'store')).toBe('');
+  const oneOff = await shoal('lab', services, 'compose run --rm tests dig +short store');
+  expect(await ownerOf(outputOf(oneOff))).toBe('lab_testdb');
+});
+
+test('project: an unknown label is refused, and so is a new stack with the name of a service', async () => {
+  const labels = { 'shoal.http.auht': 'secret:users' };
+  const file = join(manager.node.directory, 'typo.yaml');
+  const stack = { version: '3.8', services: { web: { image: tools, deploy: { labels } } } };
+  await writeFile(file, JSON.stringify(stack));
+  for (const { code, stdout, stderr } of [
+    await shoal('typo', { web: { labels } }, 'deploy --yes'),
+    await manager.docker('stack', 'deploy', '--resolve-image=never', '-c', file, 'typo'),
+    await manager.shoal('service', 'create', '-d', '--label', 'shoal.http.auht=x', tools),
+    await manager.docker('service', 'update', '-d', '--label-add', 'shoal.http.auht=x', 'lab_web'),
+  ])
+    expect([code, stdout + stderr]).toEqual([1, expect.stringContaining('mean shoal.http.auth?')]);
+  const node = await manager.docker(
+    'node',
+    'update',
+    '--label-add',
+    'shoal.disk.treshold=70',
+    'n1',
+  );
+  expect(node.stderr).toContain('did you mean shoal.disk.threshold?');
+
+  const { code, stderr } = await shoal('lab', { db: {} }, 'deploy db --yes');
+  expect([code, stderr]).toEqual([1, expect.stringContaining('"shoal compose up -d db"')]);
+  expect(await docker(manager, 'service ls --format {{.Name}}')).not.toMatch(/^(?:db|typo)_/m);
+  outputOf(await shoal('gitea', { gitea: {} }, 'deploy gitea'));
 });

@@ -87,24 +87,21 @@ async function script(world: World, endpoint_mode: string): Promise<void> {
   expect(await shoal('compose stop redis', shop(2))).toEqual([true, 'nowhere', 'own']);
   expect(await shoal('compose start redis', shop(2))).toEqual([true, 'nowhere', 'own']);
   expect(await shoal('deploy shop --prune', { app })).toContain('other');
-  const risks = async () =>
-    (await api.call({ method: 'GET', path: '/shoal/risks' }, new AbortController().signal)).map(
-      ({ ID }) => ID,
-    );
-  expect(await risks()).not.toContain('name-borrowed:shop_redis');
-  const file = JSON.stringify({ name: 'shop', services: shop(3), networks });
-  for (const line of ['compose run --rm --detach app', 'compose up app']) {
-    const { text } = await runShoal(world, api, line.split(' '), { file, answer: () => true });
-    expect(text).toContain("leads to another stack's service on the network shared");
-  }
-  expect(await risks()).toContain('name-borrowed:shop_redis');
+  // The one-off declares `redis` in a profile that is off, and the partial deploy leaves it out.
+  const optional = { app, redis: service({}, { profiles: ['dev'] }) };
+  expect(await shoal('compose run --rm --detach app', optional)).toContain('nowhere');
+  expect(await shoal('deploy shop', optional)).toEqual([true, 'nowhere']);
+  expect(await shoal('compose up app', shop(3))).toEqual([true, 'nowhere']);
+  expect(await shoal('deploy shop', shop(3, 'crashes'))).toEqual([false, 'nowhere']);
+  expect(await shoal('deploy shop', { app })).toContain('other');
   const adding = shoal('deploy shop', shop(3));
   while (!seen.has('nowhere')) await world.sleep(10);
   expect(world.manager.view.claimOwner('service-name', 'shop_redis')).toBeUndefined();
   await world.sleep(500);
   seen.clear();
   expect(await adding).toEqual([true, 'nowhere', 'own']);
-  expect(await risks()).not.toContain('name-borrowed:shop_redis');
+  expect(await shoal('deploy shop --prune', optional)).toEqual([true, 'nowhere', 'own']);
+  expect(await shoal('deploy shop', shop(3))).toEqual([true, 'nowhere', 'own']);
   expect(await shoal('stack rm shop')).toEqual([true, 'nowhere', 'own']);
   await shoal('stack rm blog');
 }

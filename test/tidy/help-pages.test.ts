@@ -60,7 +60,7 @@ The keys of \`update\` are under [Testing a release](#testing-a-release), and \`
 
 const notes = {
   project:
-    'These keys stand in the `x-shoal` at the top of the main Compose file. The plan names any other key there as ignored, unless a YAML alias copies it. Shoal ignores the top-level `x-shoal` of an included file, with a warning.\n\n',
+    'These keys stand in the `x-shoal` at the top of the main Compose file. A deploy refuses any other key there, unless a YAML alias copies it. Shoal ignores the top-level `x-shoal` of an included file, with a warning.\n\n',
   service: '',
   compose:
     'You rarely need these keys, because `shoal deploy` sets their labels from ordinary Compose keys. Each example shows that Compose key, and the type is that of the label.\n\n',

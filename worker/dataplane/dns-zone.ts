@@ -31,6 +31,8 @@ export interface DnsClient extends NameCaller {
   readonly selfId?: string;
   /** That also holds for an alias that other services have too. */
   readonly isStarting?: boolean;
+  /** See `NetworkMember.links`. */
+  readonly links?: ReadonlyMap<string, string>;
 }
 
 interface ZoneNetwork {
@@ -91,6 +93,8 @@ export class DnsZone {
    */
   readonly #localsByName = new RecordIndex<NetworkMember>();
   readonly #ownNames = new OwnNames();
+  /** Has a record for each `recordKey` of a stack and a name that its project declares. */
+  readonly #declared = new RecordIndex<true>();
   #networks = new Map<string, ZoneNetwork>();
   #tunnelAddress: string | undefined;
   #tokenStacks: StackScope = { stacks: [], grants: [] };
@@ -121,6 +125,8 @@ export class DnsZone {
       this.#remove(set.serviceId);
       this.#addMembers(set);
       this.#addServiceNames(set);
+      for (const name of set.declaredNames)
+        this.#declared.add(set.serviceId, recordKey(set.stack, name), true);
     }
     this.#ownNames.keepOnly(this.#locals.values());
   }
@@ -143,24 +149,33 @@ export class DnsZone {
     const self = findsItself(member)
       ? { selfId: member.id, isStarting: member.resolvesToSelf }
       : {};
-    const { nameservers, stack } = member;
+    const { nameservers, stack, links } = member;
     const leavingId = member.hasNoService ? member.id : '';
-    return { networks, mayForward, nameservers, stack, leavingId, ...self };
+    return { networks, mayForward, nameservers, stack, leavingId, links, ...self };
   }
 
   /** @param name in any case, without the final dot. */
   lookup(client: DnsClient, name: string): DnsAnswer {
     const lower = name.toLowerCase();
-    if (this.#ownNames.has(client, lower))
-      return this.#lookupName(client, lower, ({ stack }) => stack === client.stack) ?? noAddress;
+    const target = client.links?.get(lower);
+    if (target !== undefined) return this.#lookupInCluster(client, target) ?? noAddress;
+    const answer = this.#lookupInCluster(client, lower) ?? this.#lookupPointer(client, lower);
+    return answer ?? { kind: client.mayForward ? 'forward' : 'missing' };
+  }
+
+  #lookupInCluster(client: DnsClient, name: string): DnsAnswer | undefined {
+    const isOwn = ({ stack }: NameRecord): boolean => stack === client.stack;
+    if (this.#ownNames.has(client, name)) return this.#lookupName(client, name, isOwn) ?? noAddress;
+    const bare = name.replace(/^tasks\./, '');
+    // An alias such as `s3.amazonaws.com` is a public name again while its service is absent.
+    if (
+      [name, bare].some((one) => this.#declared.get(recordKey(client.stack ?? '', one)).length > 0)
+    )
+      return this.#lookupName(client, name, isOwn) ?? (bare.includes('.') ? undefined : noAddress);
     // The name of another stack that a token deploys must not hide a later neighbour's, even while that has no task.
     const isTrusted = ({ stack }: NameRecord): boolean =>
       stack === client.stack || !isInScope(this.#tokenStacks, stack);
-    const answer =
-      this.#lookupName(client, lower, isTrusted) ??
-      this.#lookupName(client, lower, () => true) ??
-      this.#lookupPointer(client, lower);
-    return answer ?? { kind: client.mayForward ? 'forward' : 'missing' };
+    return this.#lookupName(client, name, isTrusted) ?? this.#lookupName(client, name, () => true);
   }
 
   /** As in swarm mode, the answer comes from one network: the first on which the name leads to a serving task. */
@@ -238,6 +253,7 @@ export class DnsZone {
 
   #remove(setId: string): void {
     this.#names.remove(setId);
+    this.#declared.remove(setId);
     this.#pointers.remove(setId);
     this.#locals.remove(setId);
     this.#localsByName.remove(setId);

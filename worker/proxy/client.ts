@@ -472,6 +472,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   /** A replacement interrupts traffic, so an older proxy stays until the node needs something that it lacks. */
   #isUsable(): boolean {
     const { hasOwnNames, hasNamedRoutes, hasRouteRules, hasPrivateRoutes } = this.#hello;
+    if (!this.#hello.hasDeclaredNames && this.#names.needsDeclaredNames()) return false;
     if (!hasOwnNames && this.#names.needsOwnNames()) return false;
     if (!hasRouteRules && this.#wanted?.needsRouteRules === true) return false;
     if (!hasPrivateRoutes && this.#wanted?.needsPrivateRoutes === true) return false;

@@ -130,6 +130,7 @@ export class ProxyControl implements AsyncDisposable {
       hasRouteRules: true,
       hasPrivateRoutes: true,
       hasOwnNames: true,
+      hasDeclaredNames: true,
       pid,
       endpointsVersion,
       build,

@@ -6,7 +6,7 @@ import {
   type Topology,
 } from '../../proto/gen/dispatcher.ts';
 import { newProxyNames, type ProxyNames } from '../../proto/gen/node.ts';
-import { hasContestedName } from '../dataplane/own-names.ts';
+import { hasContestedName, onlyDeclaredNames } from '../dataplane/own-names.ts';
 import { checkFrameLength } from './frames.ts';
 
 /** Size of the endpoint sets after which an update of DNS records continues in another frame. */
@@ -40,6 +40,16 @@ export class NamesFeed {
   needsOwnNames(): boolean {
     const sets = Array.from(this.#sets.values(), ({ set }) => set);
     return hasContestedName(sets, this.#nodeId ?? '');
+  }
+
+  /** The same for a proxy without `hasDeclaredNames`, which also ignores the links of this node's tasks. */
+  needsDeclaredNames(): boolean {
+    const sets = Array.from(this.#sets.values(), ({ set }) => set);
+    const local = sets
+      .flatMap(({ members }) => members)
+      .filter((one) => one.nodeId === this.#nodeId);
+    if (local.some(({ links }) => links.size > 0)) return true;
+    return hasContestedName(sets, this.#nodeId ?? '', onlyDeclaredNames);
   }
 
   /** True when a proxy has confirmed the newest update. */

@@ -203,7 +203,7 @@ async function load(
   } catch (error) {
     throw await withGenerateHint(context, { options, host }, error, signal);
   }
-  if (stack !== undefined && stack in project.model.services && flags.file?.includes('-') !== true)
+  if (stack !== undefined && project.names.has(stack))
     await checkMeantAsStack(context, { stack, flags, host }, signal);
   return { project, host };
 }

@@ -10,6 +10,7 @@ import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { readProjectPaths, type ProjectPath } from '../../compose/paths/project-paths.ts';
 import type { ProjectSource } from '../../compose/paths/uses.ts';
 import { runtimeDifferences } from '../../compose/translate/differences.ts';
+import { projectKeys } from '../../compose/translate/extension.ts';
 import type { Finding } from '../../compose/translate/findings.ts';
 import { withInheritedMounts } from '../../compose/translate/sharing.ts';
 import { translateProject, type Translation } from '../../compose/translate/translate.ts';
@@ -68,7 +69,7 @@ export function prepareProject(
   const { recipes, ...built } = readRecipes(project, builds, disk);
   const all = [
     ...read.findings,
-    ...findings.filter(({ kind, path }) => kind !== 'ignored' || !project.isAnchor(path)),
+    ...findings.filter(({ path }) => !project.isAnchor(path) || String(path[1]) in projectKeys),
     ...(loaded.skipsBuilds === true ? [] : built.findings),
   ];
   const text = ({ kind, path, message }: Finding): string =>
@@ -98,6 +99,7 @@ export function prepareProject(
   return {
     request: {
       ...request,
+      Names: [...project.names.values()].flat(),
       Services: request.Services.map((one) => ({
         ...one,
         Built: tags.has(canonicalTag(textAt(one.Spec, 'TaskTemplate', 'ContainerSpec', 'Image'))),

@@ -3,32 +3,27 @@ import { loadName } from '../../compose/load/load.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
 import { printable } from '../../render/text.ts';
 import { getStack } from '../compose/find-stack.ts';
-import { confirm } from '../confirm.ts';
-import type { CommandContext } from '../context.ts';
-import type { ReleaseFlags } from './plan.ts';
+import { CliError, type CommandContext } from '../context.ts';
 
 interface NewStack {
+  /** The command's argument, which is also the name of a service. */
   readonly stack: string;
-  readonly flags: ComposeOptions & ReleaseFlags;
+  readonly flags: ComposeOptions;
   readonly host: ComposeHost;
 }
 
-/** Catches `shoal deploy db` that was meant for one service. Without a terminal it only warns, so scripts keep working. */
+/** Catches `shoal deploy db` that was meant for one service. @throws CliError if it would create a stack with another name than the project's own */
 export async function checkMeantAsStack(
   context: CommandContext,
   { stack, flags, host }: NewStack,
   signal: AbortSignal,
 ): Promise<void> {
-  const own = loadName({ ...flags, projectName: undefined }, host).found?.name;
-  if (own === undefined || own === stack) return;
-  const hasServices = async (name: string): Promise<readonly string[]> =>
-    (await getStack(context, name, signal))?.Services.map(({ Name }) => Name) ?? [];
-  if (!(await hasServices(own)).includes(stack) || (await hasServices(stack)).length > 0) return;
-  const text = `This creates a second stack named ${stack}, with all services of the project. To deploy the service ${stack} of the stack ${own}, run "shoal compose up -d ${stack}".`;
-  if (flags.plan === true || !context.terminal.isInteractive()) {
-    context.err(`WARNING: ${printable(text)}\n`);
-    return;
-  }
-  const question = `Create the stack ${stack}?`;
-  await confirm(context, { consequences: [text], question, yes: flags.yes }, signal);
+  if (loadName(flags, host).guess === stack) return;
+  const known = await getStack(context, stack, signal);
+  if (known !== undefined && known.Services.length > 0) return;
+  const lines = [
+    `${stack} is a service of this project, but "shoal deploy ${stack}" would create a stack of that name with all its services`,
+    `To deploy only that service, run "shoal compose up -d ${stack}". To create the stack, run "shoal deploy -p ${stack}".`,
+  ];
+  throw new CliError(lines.map((line) => printable(line)).join('\n'));
 }

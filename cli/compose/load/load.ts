@@ -37,6 +37,8 @@ export interface ComposeProject {
   readonly writtenSources: readonly string[];
   /** The `image` of each service that has a `build`, whatever its profile. */
   readonly builtImages: readonly string[];
+  /** The DNS names of each service, whatever its profile. */
+  readonly names: ReadonlyMap<string, readonly string[]>;
   readonly variableUses: (service: string) => VariableUses;
   /** Sentences that name the stored variables which have another value elsewhere. */
   readonly conflicts: readonly string[];
@@ -166,6 +168,7 @@ function loadProject(options: ComposeOptions, sources: Sources): ComposeProject 
     builtImages: [...entriesOf(treeAt(declared, 'services')).values()].flatMap(
       (one) => (treeAt(one, 'build') && textAt(one, 'image')) ?? [],
     ),
+    names: dnsNames(declared, found.name),
     locate: (path) => placeOf(nearestOrigin(tree, path), host),
     isAnchor: (path) => treeAt(tree, ...path)?.origin.isAnchor === true,
     variable: (name) => found.variables(name) ?? assembly.includedVariables.get(name),
@@ -177,6 +180,19 @@ function loadProject(options: ComposeOptions, sources: Sources): ComposeProject 
       .filter((mount) => textAt(mount, 'read_only') !== 'true')
       .flatMap((mount) => textAt(mount, 'source') ?? []),
   };
+}
+
+function dnsNames(declared: Tree, stack: string): ComposeProject['names'] {
+  const namesOf = (name: string, service: Tree): readonly string[] => [
+    name,
+    textAt(service, 'container_name') ?? `${stack}-${name}-1`,
+    ...[...entriesOf(treeAt(service, 'networks')).values()]
+      .flatMap((network) => itemsOf(treeAt(network, 'aliases')))
+      .concat(treeAt(service, 'hostname') ?? [])
+      .flatMap((one) => textAt(one) || []),
+  ];
+  const services = [...entriesOf(treeAt(declared, 'services'))];
+  return new Map(services.map(([name, service]) => [name, namesOf(name, service)]));
 }
 
 function nearestOrigin(tree: Tree, path: KeyPath): Origin {

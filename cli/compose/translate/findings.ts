@@ -42,8 +42,8 @@ export class Place {
     const known = handled.split(/\s+/);
     for (const [key, given] of Object.entries(value ?? {})) {
       if (known.includes(key) || !isSet(given)) continue;
-      if (key === 'x-shoal') this.at(key).ignored('it belongs directly in a service');
-      else if (isNearExtension(key)) this.at(key).ignored(nearExtensionText);
+      if (key === 'x-shoal') this.at(key).refused('it belongs directly in a service');
+      else if (isNearExtension(key)) this.at(key).refused(nearExtensionText);
       else if (!key.startsWith('x-')) this.at(key).ignored('it has no effect on a cluster');
     }
   }

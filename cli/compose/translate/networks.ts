@@ -1,4 +1,4 @@
-import { ComposeLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel, linksLabel } from '../../../common/pure/labels.ts';
 import type { JsonRecord } from '../../../common/pure/json.ts';
 import { stackNamespaceLabel, type ReleaseNetwork } from '../../../proto/http/release-request.ts';
 import type { ComposeModel, ComposeNetwork, ComposePort } from '../model.ts';
@@ -75,7 +75,12 @@ export function translateAttachments(scope: ServiceScope): JsonRecord[] {
       vips.push(`${Target}=${attachment.ipv4_address}`);
       here.at('ipv4_address').changed("the address is the service's VIP, not that of a container");
     }
-    return { Target, Aliases: [...new Set([...namesOf(scope), ...(attachment?.aliases ?? [])])] };
+    const names = [
+      ...namesOf(scope),
+      ...linkNames(model, scope.name),
+      ...(attachment?.aliases ?? []),
+    ];
+    return { Target, Aliases: [...new Set(names)] };
   });
   if (vips.length > 0) labels.set(ComposeLabel.vip, vips.join(','));
   return attachments;
@@ -87,8 +92,24 @@ function namesOf({ model, name, service }: ServiceScope): string[] {
     name,
     service.container_name ?? `${model.name}-${name}-1`,
     ...(hostname === undefined || hostname === '' || hostname.includes('{{') ? [] : [hostname]),
-    ...linkNames(model, name),
   ];
+}
+
+/** Gives the service the aliases of its links. Returns the aliases that it has only for the links of others. */
+export function translateLinks(scope: ServiceScope): readonly string[] | undefined {
+  const { model, name, service, containerLabels } = scope;
+  const links = [
+    ...(service.links ?? []).map((link) =>
+      link.replace(/^[^:]+/, (to) => objectName(`${model.name}_${to}`)),
+    ),
+    ...(service.external_links ?? []),
+  ].filter((link) => link.includes(':'));
+  if (links.length > 0) containerLabels.set(linksLabel, links.join(','));
+  const aliases = Object.values(service.networks ?? {}).flatMap((one) => one?.aliases ?? []);
+  const others = linkNames(model, name).filter(
+    (one) => ![...namesOf(scope), ...aliases].includes(one),
+  );
+  return others.length > 0 ? others : undefined;
 }
 
 /** The names that other services' `links` give to the service `name`. */

@@ -21,7 +21,7 @@ import {
 } from './lifecycle.ts';
 import { translateMounts, type Mounts } from './mounts.ts';
 import { objectName } from './names.ts';
-import { translateAttachments, translatePorts } from './networks.ts';
+import { translateAttachments, translateLinks, translatePorts } from './networks.ts';
 import type { ServiceScope } from './scope.ts';
 import { translateSharing } from './sharing.ts';
 import {
@@ -37,7 +37,8 @@ const translatedKeys = `image build platform pull_policy entrypoint command envi
   stop_grace_period healthcheck logging restart scale deploy depends_on network_mode networks ports
   links extra_hosts dns dns_search dns_opt volumes tmpfs secrets configs privileged cap_add cap_drop
   security_opt sysctls ulimits pid shm_size devices gpus cpus mem_limit mem_reservation
-  mem_swappiness memswap_limit pids_limit oom_score_adj ipc volumes_from post_start pre_stop`;
+  mem_swappiness memswap_limit pids_limit oom_score_adj ipc volumes_from post_start pre_stop
+  external_links`;
 
 const deployKeys = 'mode replicas labels endpoint_mode resources restart_policy placement';
 
@@ -83,6 +84,7 @@ export function translateService(scope: ServiceScope): ReleaseService {
   const rollouts = mode.isJob ? '' : 'update_config rollback_config';
   place.at('deploy').ignoreOthers(deploy, `${deployKeys} ${rollouts}`);
   const Image = imageOf(model.name, name, service.image);
+  const LinkAliases = translateLinks(scope);
   const TaskTemplate = {
     ContainerSpec: {
       ...translateContainer(scope, extension.hasTemplates),
@@ -124,6 +126,7 @@ export function translateService(scope: ServiceScope): ReleaseService {
   return {
     Name: name,
     Spec,
+    LinkAliases,
     DependsOn: translateDependencies(scope),
     Pull: service.pull_policy === 'always',
     Volumes: mounts.length === 0 ? undefined : volumeFacts(scope, own),

@@ -95,13 +95,13 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
   return { request, builds, findings };
 }
 
-function reportUnknownKeys(keys: readonly string[], place: Place): void {
+function refuseUnknownKeys(keys: readonly string[], place: Place): void {
   const known = Object.keys(projectKeys);
   for (const key of keys.filter((one) => !known.includes(one))) {
     const hint = suggestion(key, known) || `; the keys here are ${known.join(', ')}`;
     place
       .at(key)
-      .ignored(isServiceKey(key) ? 'it belongs in the x-shoal of a service' : `unknown key${hint}`);
+      .refused(isServiceKey(key) ? 'it belongs in the x-shoal of a service' : `unknown key${hint}`);
   }
 }
 
@@ -112,8 +112,8 @@ function projectSettings(
 ): Pick<ReleaseRequest, 'Checkpoint' | 'CheckpointTimeoutSeconds' | 'CheckpointPauseSeconds'> {
   const written = model['x-shoal'] ?? {};
   const given = isMapping(written) ? written : {};
-  if (given !== written) place.ignored('it must be a mapping');
-  reportUnknownKeys(Object.keys(given), place);
+  if (given !== written) place.refused('it must be a mapping');
+  refuseUnknownKeys(Object.keys(given), place);
   const { checkpoint, 'checkpoint-timeout': timeout, 'checkpoint-pause': pause } = given;
   const limits = {
     CheckpointTimeoutSeconds: limitSeconds(timeout, place.at('checkpoint-timeout')),

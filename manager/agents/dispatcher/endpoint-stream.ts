@@ -18,7 +18,7 @@ import { endpointSetOf } from './endpoint-set.ts';
 import type { Feed } from './feed.ts';
 import { overlaySetIds, overlaySetOf } from './overlay-set.ts';
 import { topologyFor } from './topology.ts';
-import { reservedNames } from '../../releases/reserved-names.ts';
+import { declaredNames, reservedNames } from '../../releases/reserved-names.ts';
 import { reservedRoutes } from '../../releases/reserved-routes.ts';
 
 /** Every node works for each join, so joins in quick succession are sent together. A new node's path tests last 5 s. */
@@ -126,7 +126,10 @@ function* reservedSets(
     const id = reservedKey + name;
     yield [id, newEndpointSet({ serviceId: id, serviceName: id, version: view.revision, route })];
   }
-  for (const row of view.rows(Table.stacks))
+  for (const row of view.rows(Table.stacks)) {
+    const [serviceId, names] = [`${reservedKey}/${row.id}`, declaredNames(row)];
+    const declared = { serviceId, version: view.revision, stack: row.id, declaredNames: names };
+    if (names.length > 0) yield [serviceId, newEndpointSet(declared)];
     for (const { name, networkIds } of reservedNames(view, row)) {
       const [id, serviceName] = [`${reservedKey}/${row.id}/${name}`, `${row.id}_${name}`];
       const networks = [...new Set(networkIds)].map((networkId) =>
@@ -135,6 +138,7 @@ function* reservedSets(
       const set = { serviceId: id, serviceName, version: view.revision, stack: row.id, networks };
       yield [id, newEndpointSet(set)];
     }
+  }
 }
 
 /** A node without the `networks` capability serves no HTTP routes either. */

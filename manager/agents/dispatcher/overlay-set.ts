@@ -1,6 +1,6 @@
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { asId, type ServiceId } from '../../../common/pure/ids.ts';
-import { ComposeLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel, linksLabel } from '../../../common/pure/labels.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
 import {
   newEndpointSet,
@@ -145,7 +145,13 @@ function memberOf(view: StoreView, task: TaskRow, serving: boolean): NetworkMemb
     isIsolated: spec?.isIsolated === true,
     nameservers: spec?.container?.dns?.nameservers ?? [],
     hostNames: serving && namesNetworks(task.revision) ? hostNamesOf(view, task) : [],
+    links: parseLinks(spec?.container?.labels.get(linksLabel)),
   });
+}
+
+function parseLinks(label = ''): Map<string, string> {
+  const links = label.toLowerCase().matchAll(/([^\s,:]+):([^\s,]+)/g);
+  return new Map(links.map(([, target = '', alias = '']) => [alias, target]));
 }
 
 /** True for the only replica of a Compose service. Several replicas reach each other through the VIP. */

@@ -5,6 +5,8 @@ import { putOp, readOf } from '../../store/ops.ts';
 import type { ClusterRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';
+import { formerHeartbeatLabel } from '../../../common/pure/cluster-lock.ts';
+import { checkNewLabels } from '../validate/new-labels.ts';
 import { checkClusterSpec } from '../validate/cluster-spec.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
 import { checkClusterName } from '../../../common/pure/cluster-name.ts';
@@ -22,6 +24,7 @@ export function updateClusterChange(
 ): Change<void> {
   if (row.specVersion !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
   checkClusterSpec(spec);
+  checkNewLabels('cluster', spec.labels, new Map(row.spec.labels).set(formerHeartbeatLabel, ''));
 
   // A client that omits `ForceRotate` must not reset the counter.
   const { forceRotate, forceRotateDigits } = spec.forceRotate === 0 ? row.spec : spec;

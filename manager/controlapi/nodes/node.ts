@@ -21,6 +21,7 @@ import { lookUp } from '../lookup.ts';
 import { shownStatus } from '../../store/node-status.ts';
 import { checkSuperseded, rejoinedOf } from './old-entries.ts';
 import type { Change } from '../../proposer/submit.ts';
+import { checkNewLabels } from '../validate/new-labels.ts';
 import { checkSpecSize } from '../validate/spec-size.ts';
 import { isFormerNode } from '../../store/cluster-restore.ts';
 import { refuseIfCopyNeeded } from './leaving-pairs.ts';
@@ -89,6 +90,7 @@ export function updateNodeChange(
   const row = findNode(view, ref);
   if (row.specVersion !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
   checkSpecSize({ kind: 'node', bytes: encodeNodeSpec(spec).length, fields: 'Labels or Name' });
+  checkNewLabels('node', spec.labels, row.spec.labels);
   if (asksForReboot(spec) && !hasFeature(view, 'reboots'))
     throw new ShoalError('levelTooLow', 'upgrade all managers to drain a node for a reboot');
   // Cancelling the demotion would leave the node in the Raft group with the log that the demotion

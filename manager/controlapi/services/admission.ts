@@ -38,6 +38,7 @@ import type { Change } from '../../proposer/submit.ts';
 import { checkCron, cronWarnings } from '../validate/cron.ts';
 import { checkDependencies, hasDependencies } from '../validate/dependencies.ts';
 import { checkLabelLevels, checkLabels } from '../validate/labels.ts';
+import { checkNewServiceLabels } from '../validate/new-labels.ts';
 import { checkRunnable } from '../validate/runnable.ts';
 import { checkServiceSpec } from '../validate/service-spec.ts';
 import { checkServiceUpdate } from '../validate/service-update.ts';
@@ -79,6 +80,8 @@ export interface AdmissionParts extends TreeAdmission, WriterAdmission {
   readonly outgoingIds?: ReadonlySet<string>;
   /** For a release: the update applies the service's dormant labels. */
   readonly appliesDormant?: boolean;
+  /** For a release: the spec whose labels are not new. */
+  readonly labelledLike?: ServiceSpec | undefined;
   readonly secrets?: SecretCertificates | undefined;
 }
 
@@ -108,6 +111,7 @@ export function admitService(
     checkImageTrusted(view, request.spec, spec);
   if (!isBack && hasFeature(view, 'stackTokens')) checkVolumesApart(view, spec, before);
   if (isAlone && !isBack) checkNoFork(view, spec);
+  if (!isBack) checkNewServiceLabels(spec, parts.labelledLike ?? before);
   if (isAlone && row) checkContainersKept(view, row, spec, isBack);
   const write = row
     ? updateWrite(row, spec, isBack ? request.kind : undefined)

@@ -1,6 +1,6 @@
 import { parseHostOptions } from '../../../common/pure/host-options.ts';
-import { labelWarnings } from '../../../common/pure/label-warnings.ts';
 import { ComposeLabel, RouteLabel, ScaleLabel } from '../../../common/pure/labels.ts';
+import { serviceLabelFaults } from '../../../common/pure/label-warnings.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { optionLabels } from '../../specs/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
@@ -31,10 +31,11 @@ export function serviceLabelWarnings(spec: ServiceSpec): string[] {
   return [...idleLabelWarnings(spec), ...sleepWarnings(spec)];
 }
 
-/** Warnings about the labels that have no effect because they are unknown, misplaced or incomplete. */
+/** Warnings about the labels that have no effect: incomplete ones, and the unknown or misplaced ones that an older release has stored. */
 export function idleLabelWarnings(spec: ServiceSpec): string[] {
   const containerLabels = spec.task?.container?.labels.keys() ?? [];
-  return [...labelWarnings(spec.labels.keys(), containerLabels), ...hostlessRouteWarnings(spec)];
+  const faults = serviceLabelFaults([...spec.labels.keys()], [...containerLabels]);
+  return [...faults.map(({ message }) => message), ...hostlessRouteWarnings(spec)];
 }
 
 function hostlessRouteWarnings(spec: ServiceSpec): string[] {

@@ -23,7 +23,7 @@ import { admitted } from './busy.ts';
 export async function storeOneOff(
   parts: StagingParts & { readonly calendar: Calendar },
   context: RequestContext,
-  { plan, creations, services: [service] }: Planned,
+  { plan, creations, services: [service], names }: Planned,
   { pathClasses, pathStates, origin }: Project,
 ): Promise<OneOffCreated> {
   invariant(service !== undefined, 'a plan without errors has its service');
@@ -35,6 +35,7 @@ export async function storeOneOff(
     return { ...change, reason: 'service create', result: { ID: service.id, Name: spec.name } };
   };
   const isKnown = (view: StoreView, { memory }: StackRow): boolean =>
+    names === undefined &&
     knowsPaths(memory, { pathClasses, pathStates }) &&
     volumesOfStack(view, name, [spec]).every((one) => memory.volumes.includes(one));
   const admit = (view: StoreView): void => {
@@ -72,6 +73,7 @@ export async function storeOneOff(
         const volumes = volumesOfStack(view, name, [spec]);
         const memory = putMemory(stack, {
           volumes,
+          names,
           pathClasses,
           pathStates,
           origin: stack.memory.origin ?? origin,

@@ -1,18 +1,45 @@
+// What a deploy stores about DNS names.
+import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { borrowedNames } from '../../releases/borrowed-names.ts';
-import { servicesOfStack, shortName } from '../../specs/stack.ts';
-import type { PlanDraft } from './draft.ts';
+import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
+import { declaredNames } from '../../releases/reserved-names.ts';
+import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
+import type { StoreView } from '../../store/view.ts';
+import { findNetwork } from '../networks/network.ts';
+import { serviceNamed } from '../services/service.ts';
 
-/** For a part of a project: warns if the name of a service that is left out leads to another stack. */
-export function warnOfBorrowedNames(
-  { view, stack, warnings }: PlanDraft,
-  members: readonly { readonly name: string; readonly spec: ServiceSpec }[],
-  declared: readonly string[],
-): void {
-  const present = servicesOfStack(view, stack).map(({ current }) => shortName(stack, current.spec));
-  const own = new Set([...present, ...members.map(({ name }) => name)]);
-  const missing = declared.filter((name) => !own.has(name));
-  const callers = members.map(({ spec }) => spec);
-  for (const { cause, remedy } of borrowedNames(view, { stack, missing, callers }))
-    warnings.push({ Message: `${cause}: ${remedy}` });
+/** The names that the stack is to record, or undefined if it has them. A one-off may come from another version of the project, so it only adds names. */
+export function planNames(
+  view: StoreView,
+  stack: string,
+  { names, oneOff, isForOneOff }: Project,
+): readonly string[] | undefined {
+  if (!names?.length || !hasFeature(view, 'declaredNames')) return undefined;
+  const row = view.row(Table.stacks, stack);
+  const kept = oneOff || isForOneOff ? declaredNames(row) : [];
+  const next = [...new Set([...kept, ...names.map((name) => name.toLowerCase())])].toSorted();
+  return next.join() === row?.memory.names.join() ? undefined : next;
+}
+
+/**
+ * Takes the aliases of other services' links from their target, because those services resolve them alone.
+ * An alias stays for an older node, on a local network, and if its removal would restart the target.
+ */
+export function withoutLinkAliases(
+  view: StoreView,
+  spec: ServiceSpec,
+  { linkAliases = [] }: ProjectService,
+): ServiceSpec {
+  if (linkAliases.length === 0 || spec.task === undefined) return spec;
+  const levels = view.nodes().map(({ status }) => status.description?.levelMax ?? 0);
+  if (!levels.every((level) => nodeHasFeature(level, 'declaredNames'))) return spec;
+  const stored = serviceNamed(view, spec.name)?.current.spec.task?.networks ?? [];
+  const needless = linkAliases.filter((name) => !stored.some((one) => one.aliases.includes(name)));
+  const networks = spec.task.networks.map((one) =>
+    isOverlay(findNetwork(view, one.target).spec)
+      ? { ...one, aliases: one.aliases.filter((name) => !needless.includes(name)) }
+      : one,
+  );
+  return { ...spec, task: { ...spec.task, networks } };
 }

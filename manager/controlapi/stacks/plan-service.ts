@@ -32,6 +32,7 @@ import { isDown } from '../../store/node-status.ts';
 import type { ServiceChange } from '../../volumes/transition/transition.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { appliedLabels } from './plan-labels.ts';
+import { withoutLinkAliases } from './plan-names.ts';
 import { rerunCauses } from './plan-reruns.ts';
 import type { VariableRecord } from '../../../proto/gen/objects.ts';
 
@@ -80,16 +81,21 @@ export interface ServiceContext {
 /** Plans a service, and applies its change to the plan's view. @throws ShoalError if it is not admitted */
 export function planService(given: ServiceContext, wanted: WantedService): ServicePlan {
   const { draft } = given;
+  const before = serviceNamed(draft.view, wanted.spec.name);
   const admission = {
     ...given.admission,
+    // A rollback restores stored labels, and a one-off has those of its service.
+    labelledLike: !given.runsJobs || wanted.spec.oneOff ? wanted.spec : before?.current.spec,
     declaresPolicy: declaresPolicy(draft.view, wanted),
     isBuilt: wanted.isBuilt,
     appliesDormant: wanted.recreate === true && given.runsJobs,
     isImagePending: wanted.pendingImage !== undefined,
   };
   const context = { ...given, admission };
-  const spec = ownedSpec(draft.stack, withSharedCopies(draft.view, wanted));
-  const before = serviceNamed(draft.view, spec.name);
+  const spec = ownedSpec(
+    draft.stack,
+    withoutLinkAliases(draft.view, withSharedCopies(draft.view, wanted), wanted),
+  );
   if (before === undefined) return planCreation(context, { ...wanted, spec });
   if (stackOf(before.current.spec) !== draft.stack) {
     const message = `the service ${spec.name} exists outside this stack: remove it, or choose another name`;

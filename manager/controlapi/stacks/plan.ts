@@ -63,7 +63,6 @@ import { whyPrivate } from '../../specs/private-ports.ts';
 import { withPlannedPorts } from './plan-ports.ts';
 import { checkHeirs, checkPasswords, withMovedRoutes } from './plan-routes.ts';
 import { recordedDependencies } from '../../specs/compose-dependencies.ts';
-import { warnOfBorrowedNames } from './plan-names.ts';
 import {
   checkLoginPages,
   checkLoginServices,
@@ -107,8 +106,9 @@ export interface Planned {
   /** A sentence for each database that cannot save before the checkpoint. */
   readonly notSaved?: readonly string[];
   readonly copy?: PlanDraft['copy'];
-  /** Present if the deploy changes them. */
+  /** These two are present if the deploy changes them. */
   readonly updates?: UpdateSettings | undefined;
+  readonly names?: readonly string[] | undefined;
   /** The value of `--expires`. */
   readonly lifetimeMs?: number | undefined;
 }
@@ -210,7 +210,6 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   }
   askEmptyStarts(draft, stored, members, context.losses);
   warnOfIdleLabels(draft, members);
-  warnOfBorrowedNames(draft, members, goal.declared ?? []);
   warnOfSleepers(draft, members);
   checkLoginPages(draft, stored, members, kind);
   warnOfCutRequests(draft, members);

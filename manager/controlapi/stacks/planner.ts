@@ -41,6 +41,7 @@ import type { OperationKind } from '../../operations/table.ts';
 import { freshView } from '../fresh-view.ts';
 import { busyText, requestObstacle, withTurnWarnings } from './busy.ts';
 import { withVersionQuestions } from './plan-versions.ts';
+import { planNames } from './plan-names.ts';
 import { PlanLookups } from './plan-lookups.ts';
 
 const keyBytes = 32;
@@ -143,7 +144,8 @@ export class Planner {
     if (planned.plan.Denied === true) return planned;
     const asked = await withVersionQuestions(nodes, planned, project);
     const whole = project.oneOff ? asked : planCheckpoint(view, asked, project);
-    const sealed = { ...whole, plan: { ...whole.plan, Lookups: lookups.sealed } };
+    const names = planNames(view, stack, project);
+    const sealed = { ...whole, names, plan: { ...whole.plan, Lookups: lookups.sealed } };
     return planSettings({ ...this.#parts, view, actor: caller.context.actor }, sealed, project);
   }
 

@@ -372,7 +372,7 @@ export class StackControl implements StackApi {
     return { Plan: plan, Release: await startRelease(staging, context, staged) };
   }
 
-  /** Stores the path classes, the origin and the update settings of a deploy that changes no spec. */
+  /** Stores the path classes, the origin, the update settings and the names of a deploy that changes no spec. */
   async #remember(
     context: RequestContext,
     name: string,
@@ -381,19 +381,20 @@ export class StackControl implements StackApi {
       pathStates,
       origin,
       updates,
-    }: Pick<Staged, 'pathClasses' | 'pathStates' | 'origin' | 'updates'>,
+      names,
+    }: Pick<Staged, 'pathClasses' | 'pathStates' | 'origin' | 'updates' | 'names'>,
   ): Promise<void> {
     const known = this.#parts.proposer.view.row(Table.stacks, name)?.memory;
     const hasClasses = knowsPaths(known, { pathClasses, pathStates });
     const isKnown = hasClasses && nextOrigin(known?.origin, origin) === known?.origin;
-    if (isKnown && !updates) return;
+    if (isKnown && !updates && !names) return;
     await submitChange(this.#parts, context, (view) => {
       const stack = view.row(Table.stacks, name);
       if (stack === undefined) throw stalePlan(name);
       const reason = isKnown
         ? 'release staging'
         : reasonAs(hasClasses ? 'stackOrigin' : 'stackPaths', name);
-      const ops = [putMemory(stack, { pathClasses, pathStates, origin, updates })];
+      const ops = [putMemory(stack, { pathClasses, pathStates, origin, updates, names })];
       return { reason, reads: [readReleases(stack)], claims: [], ops, result: undefined };
     });
   }

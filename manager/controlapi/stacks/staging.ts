@@ -109,6 +109,8 @@ const actions: Readonly<Record<ServicePlan['action'], PartAction>> = {
   orphan: PartAction.partOrphan,
 };
 
+type MemoryChange = Partial<Omit<StackMemory, 'names'>> & Pick<Planned, 'names'>;
+
 type LockedChange<Result> = (view: StoreView, stack: StackRow) => Change<Result>;
 
 /** The exclusive right to change a stack. Every write under it fails once the leader has taken it away. */
@@ -389,7 +391,7 @@ function startChange(
     ],
     claims: [],
     ops: [
-      putMemory(stack, { ...memory, copy, updates: staged.updates }),
+      putMemory(stack, { ...memory, copy, updates: staged.updates, names: staged.names }),
       putReleases(stack, {
         history,
         removed: [],
@@ -417,7 +419,7 @@ export function commandsAfter(
 }
 
 /** Changes what a stack remembers. Path classes and states are added to the known ones, and an unknown origin erases none. */
-export function putMemory({ id, memory }: StackRow, change: Partial<StackMemory>): Op {
+export function putMemory({ id, memory }: StackRow, change: MemoryChange): Op {
   const pathClasses = new Map([...memory.pathClasses, ...(change.pathClasses ?? [])]);
   const value = {
     ...memory,
@@ -426,6 +428,7 @@ export function putMemory({ id, memory }: StackRow, change: Partial<StackMemory>
     pathStates: new Map([...memory.pathStates, ...(change.pathStates ?? [])]),
     origin: nextOrigin(memory.origin, change.origin),
     updates: change.updates ?? memory.updates,
+    names: change.names ?? memory.names,
   };
   return putOp({ ...homeOf.stackMemory, key: id }, { kind: 'stackMemory', value });
 }

@@ -71,6 +71,7 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
   const change = admitService(view, request, {
     ...admissionOf(scope),
     declaresPolicy,
+    labelledLike: spec,
     // The plan's spec shows whether it has applied them.
     appliesDormant: dormantLabelsOf(spec).length === 0,
     outgoingIds: outgoingIds(view, release),

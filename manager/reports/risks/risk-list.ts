@@ -25,7 +25,6 @@ import { expiringVolumes } from '../../volumes/rules/previews.ts';
 import { crowdedReplicaRisks } from './crowded-replicas.ts';
 import { unpinnedImageRisks } from './unpinned-images.ts';
 import { spareImageRisks } from './spare-images.ts';
-import { borrowedNameRisks } from './borrowed-names.ts';
 
 const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   clearTrafficRisks,
@@ -33,7 +32,6 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   openAllowRisks,
   databaseRisks,
   exposedDatabaseRisks,
-  borrowedNameRisks,
   volumeBackupRisks,
   homelessRisks,
   repositoryRisks,

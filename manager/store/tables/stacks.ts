@@ -65,8 +65,9 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'memory',
       versionProperty: 'specVersion',
       empty: newStackMemory,
-      levelOf: ({ origin, data, pathStates, copy, noteDigests, updates }: StackMemory) =>
+      levelOf: ({ origin, data, pathStates, copy, noteDigests, updates, names }: StackMemory) =>
         levelNeeded({
+          declaredNames: names.length > 0,
           imageUpdates: updates !== undefined,
           stackOrigins: origin !== undefined,
           dataRecords: data !== undefined,

@@ -78,6 +78,7 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     prune: body.flag('Prune'),
     checkpoint: readCheckpointMode(body),
     updates: readUpdates(body.child('Updates')),
+    names: readNames(body, 'Names'),
     timeoutSeconds: body.number('TimeoutSeconds'),
     checkpointLimits: {
       copyLimitMs: readMs(body, 'CheckpointTimeoutSeconds', checkpointSecondsMax) ?? 0,
@@ -115,14 +116,17 @@ export function readCheckpointMode(body: JsonFields): Project['checkpoint'] {
 function readUpdates(fields: JsonFields | undefined): Project['updates'] {
   if (fields === undefined) return undefined;
   const schedules = readPathMap(fields, 'Schedules', pathClassesLengthMax);
-  const Services = fields.texts('Services');
-  if (Services.join().length > objectsMax * (nameLengthMax + 1))
-    throw new ShoalError('limitExceeded', 'Updates.Services is too long');
   return {
-    Services,
+    Services: readNames(fields, 'Services', 'Updates.'),
     Schedules: Object.fromEntries(schedules),
     Checkpoint: readCheckpointMode(fields),
   };
+}
+
+function readNames(fields: JsonFields, key: string, path = ''): readonly string[] {
+  const names = fields.texts(key);
+  if (names.join().length <= objectsMax * (nameLengthMax + 1)) return names;
+  throw new ShoalError('limitExceeded', `${path}${key} is too long`);
 }
 
 function readMs(body: JsonFields, key: string, secondsMax: number): number | undefined {
@@ -185,6 +189,7 @@ function readService(fields: JsonFields, name: string, names: ReadonlySet<string
     pull: fields.flag('Pull'),
     isBuilt: fields.flag('Built'),
     recreate: fields.flag('Recreate'),
+    linkAliases: readNames(fields, 'LinkAliases'),
     groupFacts: readGroup(fields.child('Group')),
     variableFacts: readVariables(fields.child('Variables')),
     volumeFacts: volumes && {

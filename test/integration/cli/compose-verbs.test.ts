@@ -161,10 +161,16 @@ test('pull fails for a tag that its registry lacks', async () => {
   expect(await compose('pull db')).toEqual({ code: 1, out: '', err: 'db: db not found\n' });
 });
 
-test('deploy names compose up when its stack is a deployed service', async () => {
+test('deploy refuses a new stack that is named like a service, unless the project has that name', async () => {
   daemon
     .answer('GET /shoal/stacks/db', { status: 404, json: { message: 'stack db not found' } })
     .answer('POST /shoal/stacks/db/plan', { json: plan });
-  const { code, err } = await runShoal(daemon.host, ['deploy', 'db', '-f', file, '--plan']);
-  expect([code, err]).toEqual([0, expect.stringContaining('run "shoal compose up -d db"')]);
+  const deploy = (...args) => runShoal(daemon.host, ['deploy', ...args, '-f', file, '--plan']);
+  expect(await deploy('db', '--yes')).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/"shoal compose up -d db".*"shoal deploy -p db"/),
+  });
+  expect(await deploy('-p', 'db')).toMatchObject({ code: 0 });
+  writeFileSync(file, 'name: db\nservices: { db: { image: db } }');
+  expect(await deploy('db')).toMatchObject({ code: 0, err: '' });
 });

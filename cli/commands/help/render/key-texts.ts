@@ -511,6 +511,10 @@ export const commandKeys: KeyTexts = {
     about: "Makes the next deploy look the service's image tag up again.",
     example: 'shoal compose pull web',
   },
+  'dns.links': {
+    about: "Records the aliases of the service's `links` and `external_links`.",
+    example: 'shoal deploy',
+  },
   'files.owners': {
     about:
       'Records the owner and the mode of a data directory of the project, which the node gives to its empty volume.',

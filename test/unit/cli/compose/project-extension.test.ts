@@ -12,19 +12,31 @@ function notesOf(top: string, keys = 'image: shop, x-shoal: { drain: auto }'): r
   return prepareProject(project, projectDisk, {}).notes;
 }
 
-const typo = 'x-shoal.chekpoint: ignored: unknown key; did you mean "checkpoint"?';
+const typo = 'x-shoal.chekpoint: unknown key; did you mean "checkpoint"?';
 
 test.each([
   ['x-shoal: { chekpoint: required }', typo],
   ['x-shoal: &unused { chekpoint: required }', typo],
   ['x-base: &base { chekpoint: required }\nx-shoal: *base', typo],
   ['x-base: &base { chekpoint: required }\nx-shoal: { <<: *base }', typo],
-  ['x-shoal: { compress: false }', 'x-shoal.compress: ignored: unknown key; the keys here are'],
-  ['x-shoal: { backup: { keep: 7d } }', 'x-shoal.backup: ignored: it belongs in the x-shoal of'],
-  ['x-shoal: [checkpoint]', 'x-shoal: ignored: it must be a mapping'],
-  ['x-shoal: { checkpoint: required, checkpoint-pause: 1s }', 'pause: ignored: it limits only'],
-])('%j is reported', (top, note) => {
-  expect(notesOf(top)).toEqual([expect.stringContaining(note)]);
+  ['x-shoal: { compress: false }', 'x-shoal.compress: unknown key; the keys here are'],
+  ['x-shoal: { backup: { keep: 7d } }', 'x-shoal.backup: it belongs in the x-shoal of'],
+  ['x-shoal: [checkpoint]', 'x-shoal: it must be a mapping'],
+])('%j is refused', (top, error) => {
+  expect(() => notesOf(top)).toThrow(error);
+});
+
+test.each([
+  ['x-shaol: { route: a.test }', 'did you mean x-shoal'],
+  ['deploy: { x-shoal: { route: a.test } }', 'it belongs directly in a service'],
+])('a service with %j is refused', (keys, error) => {
+  expect(() => notesOf('', `image: shop, ${keys}`)).toThrow(error);
+});
+
+test('a limit of a required checkpoint is reported', () => {
+  expect(notesOf('x-shoal: { checkpoint: required, checkpoint-pause: 1s }')).toEqual([
+    expect.stringContaining('pause: ignored: it limits only'),
+  ]);
 });
 
 test('a schedule is reported if no image can be updated', () => {
@@ -44,9 +56,9 @@ test.each([
   expect(notesOf(`x-shoal: ${top}`, `image: shop, expose: [80], x-shoal: ${own}`)).toEqual([]);
 });
 
-test('a key beside an anchor is reported', () => {
+test('a key beside an anchor is refused', () => {
   const top = 'x-shoal: { defaults: &some { drain: auto }, chekpoint: required }';
-  expect(notesOf(top, 'image: shop, x-shoal: *some')).toEqual([`compose.yaml:1: ${typo}`]);
+  expect(() => notesOf(top, 'image: shop, x-shoal: *some')).toThrow(`compose.yaml:1: ${typo}`);
 });
 
 test('the keys of an included file get a warning', () => {

@@ -355,10 +355,10 @@ test('nested keys without an effect are named', () => {
   expect(translate(app, rest).findings.toSorted()).toEqual([
     'changed services.app.network_mode',
     'ignored services.app.deploy.update_config',
-    'ignored services.app.deploy.x-shoal',
     'ignored services.app.gpus.0.capabilities',
     'ignored services.app.gpus.0.options',
-    'ignored volumes.data.x-shoal',
+    'refused services.app.deploy.x-shoal',
+    'refused volumes.data.x-shoal',
   ]);
 });
 

@@ -15,7 +15,7 @@ Shoal stores its settings as labels. **In a Compose file, write [the keys of \`x
 
     shoal service update --label-add shoal.http.rate-limit=20/s shop_web
 
-In a stack file, put them under \`deploy.labels\`. A label belongs on a service unless the table names another object. Shoal warns of a \`shoal.*\` label on a service that it does not know.
+In a stack file, put them under \`deploy.labels\`. A label belongs on a service unless the table names another object. Shoal refuses a new \`shoal.*\` label that it does not know or that is on the wrong object, and names the nearest known one. If a service already has such a label, it only gets a warning, and can still be updated and rolled back.
 
 Each name links to the page that explains the label. \`shoal deploy\` chooses [other defaults](x-shoal.md) for some of them. A duration has the same forms as on [the command line](cli.md).
 

@@ -111,13 +111,27 @@ test('a service outside a release is cured by two updates', async () => {
   expect(routesOf(rig.view.service('solo').current.spec)).toMatchObject([{ hosts: ['c.test'] }]);
 });
 
-test('an unchanged deploy still names an unknown label', async () => {
-  const rig = new ReleasesRig();
-  await rig.deploy(site({ 'shoal.minify': 'true' }));
-  expect(await rig.plan(site({ 'shoal.minify': 'true' }))).toMatchObject({
+test('an unknown label is refused when it is new, and a stored one blocks no release', async () => {
+  const typo = { 'shoal.http.auht': 'secret:users' };
+  const Message = 'unknown service label "shoal.http.auht": did you mean shoal.http.auth?';
+  const rig = await storedUnchecked(typo);
+  expect(await rig.plan(site(typo))).toMatchObject({
     Unchanged: true,
-    Warnings: [{ Message: 'unknown label "shoal.minify" has no effect', NoEffect: true }],
+    Warnings: [{ Message, NoEffect: true }],
   });
+  const web = { ...site(typo).web, image: 'web:2' };
+  expect(await rig.deploy({ web })).toMatchObject({ State: 'succeeded' });
+  await rig.deploy(site({}));
+  expect((await rig.plan({ web })).Errors).toMatchObject([{ Service: 'web', Message }]);
+  expect(await rig.rollBack()).toMatchObject({ State: 'succeeded' });
+  expect(rig.named('web').current.spec.labels.has('shoal.http.auht')).toBe(true);
+});
+
+test('a new guard with a mistyped route name is refused', async () => {
+  const services = site({ 'shoal.http.admn.allow': '10.0.0.0/8' });
+  expect((await new ReleasesRig().plan(services)).Errors).toMatchObject([
+    { Message: expect.stringContaining('label shoal.http.admn.allow guards no route') },
+  ]);
 });
 
 test('a label without a check of its own is refused below its level', async () => {

@@ -3,9 +3,13 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { objectName } from '../../../../cli/compose/translate/names.ts';
-import { newNetworkUpdate, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
+import {
+  newEndpointSet,
+  newNetworkUpdate,
+  type EndpointSet,
+} from '../../../../proto/gen/dispatcher.ts';
 import { DnsZone } from '../../../../worker/dataplane/dns-zone.ts';
-import { hasContestedName } from '../../../../worker/dataplane/own-names.ts';
+import { hasContestedName, onlyDeclaredNames } from '../../../../worker/dataplane/own-names.ts';
 import {
   completeUpdate,
   localNode,
@@ -130,12 +134,53 @@ describe("the name of a stack's own service", () => {
     expect(ask(zone, caller, 'redis')).toEqual([otherVip]);
   });
 
+  const declared = (...declaredNames) =>
+    newEndpointSet({ serviceId: 'names', stack: 'shop', declaredNames });
+
+  it('leads nowhere while the project only declares it', () => {
+    const zone = zoneOf(app, other, declared('redis', 'cache'));
+    for (const name of ['REDIS', 'tasks.redis', 'cache'])
+      expect(ask(zone, caller, name)).toEqual([]);
+    expect(ask(zone, caller, 'blog_redis')).toEqual([otherVip]);
+    expect(ask(zone, onBoth, 'redis')).toEqual([otherVip]);
+    zone.apply(newNetworkUpdate({ put: [own] }));
+    expect(ask(zone, caller, 'cache')).toEqual([ownVip]);
+    zone.apply(newNetworkUpdate({ remove: ['names', own.serviceId] }));
+    expect(ask(zone, caller, 'cache')).toEqual([otherVip]);
+  });
+
+  it('is a public name again if it is declared with a dot', () => {
+    const name = 's3.example.com';
+    const zone = zoneOf(app, redisOf('blog', otherTask, [], { name }), declared(name));
+    expect(ask(zone, caller, name)).toBe('forward');
+  });
+
+  it('gives way to a link, for the linking task alone', () => {
+    const links = new Map([
+      ['redis', 'blog_redis'],
+      ['store', 'absent'],
+    ]);
+    const member = memberOf('shop_tests.1', ['127.50.0.8'], { nodeId: localNode, links });
+    const zone = zoneOf(app, other, own, { ...serviceOf('shop_tests', [member]), stack: 'shop' });
+    expect(['Redis', 'store'].map((name) => ask(zone, '127.50.0.8', name))).toEqual([
+      [otherVip],
+      [],
+    ]);
+    expect(['redis', 'store'].map((name) => ask(zone, caller, name))).toEqual([
+      [ownVip],
+      'forward',
+    ]);
+  });
+
   it('is contested only on a node where a task of the stack could meet the other', () => {
     const apart = redisOf('blog', '127.52.0.1', []);
     expect(hasContestedName([app, unwritten, other], localNode)).toBe(true);
     expect(hasContestedName([app, own, other], 'elsewhere')).toBe(false);
     expect(hasContestedName([app, own, apart], localNode)).toBe(false);
     expect(hasContestedName([app, other], localNode)).toBe(false);
+    const sets = [app, other, declared('redis')];
+    expect(hasContestedName(sets, localNode, onlyDeclaredNames)).toBe(true);
+    expect(hasContestedName([...sets, own], localNode, onlyDeclaredNames)).toBe(false);
   });
 });
 
