@@ -52,5 +52,11 @@ export function maintenanceOfRoute<Maintenance extends { readonly isClosedCopy: 
 
 /** False for a route that admits every visitor, whatever its limits. */
 export function restrictsAccess({ guards }: Guarded): boolean {
-  return Boolean(guards && (guards.forwardAuth || guards.authSecret || guards.allow.length > 0));
+  return Boolean(
+    guards && (guards.forwardAuth || guards.authSecret || limitsAddresses(guards.allow)),
+  );
+}
+
+export function limitsAddresses(allow: readonly string[]): boolean {
+  return allow.length > 0 && !allow.includes('0.0.0.0/0');
 }

@@ -2,8 +2,8 @@
 import { routesOf } from '../../common/pure/service-routes.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';
 import { PartAction, type Release } from '../../proto/gen/objects.ts';
-import type { ForwardAuth, ServiceSpec } from '../../proto/gen/specs.ts';
-import { asksLogin, newLogins } from '../specs/forward-auth.ts';
+import type { ForwardAuth, HttpRoute, ServiceSpec } from '../../proto/gen/specs.ts';
+import { asksLogin, isSameLogin, newLogins } from '../specs/forward-auth.ts';
 import { labelledRoutes, withGuardsOf, withRoutes } from '../specs/kept-guards.ts';
 import { isMember, lastGood, partsOf, serviceOfPart, servicesOfStack } from '../specs/stack.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
@@ -15,16 +15,23 @@ function wantedSpecs(view: StoreView, release: Release): readonly ServiceSpec[] 
   return partsOf(view, release).flatMap((part) => (isMember(part) && part.spec.service) || []);
 }
 
-/** The logins of a spec that the last successful release did not ask. A failed release keeps a new login without having proven it. */
-export function untriedLogins(
+/** The routes of a spec whose login the last successful release did not ask about their path. A failed release keeps a new login without having proven it. */
+export function untriedRoutes(
   view: StoreView,
   stack: StackRow | undefined,
   spec: ServiceSpec,
-): ReturnType<typeof newLogins> {
+): readonly HttpRoute[] {
   if (newLogins(spec).length === 0) return [];
   const last = stack && lastGood(stack.releases);
   const part = last && partsOf(view, last).find((one) => one.spec.service?.name === spec.name);
-  return newLogins(spec, part?.spec.service);
+  const known = routesOf(part?.spec.service);
+  return routesOf(spec).filter(({ path, guards }) => {
+    const login = guards?.forwardAuth;
+    return (
+      login &&
+      !known.some((old) => old.path === path && isSameLogin(old.guards?.forwardAuth, login))
+    );
+  });
 }
 
 /** Passes the logins that a route of the stack asks now. */

@@ -3,7 +3,6 @@ import { StepState, type Release } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { newLogins } from '../specs/forward-auth.ts';
 import { imageOf } from '../specs/image-fetch.ts';
-import { isSameContainer } from '../specs/same-container.ts';
 import { partsOf, predecessorsOf, serviceOfPart, stackOf } from '../specs/stack.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
@@ -28,16 +27,30 @@ export function isPartOfGuard(
     spec.name !== present.name &&
     newLogins(spec, before).some(({ login }) => login.service === present.name);
   if (sites.some(({ restored, kept }) => asks(kept, restored))) return true;
-  if (
-    earlier &&
-    (imageOf(earlier) !== imageOf(present) || isSameContainer(earlier.task, present.task))
-  )
-    return false;
+  if (earlier && !hasNewSettings(earlier, present)) return false;
   const foreign = view
     .servicesWithRoutes()
     .map(({ current }) => current.spec)
     .filter((spec) => stackOf(spec) !== stackOf(present));
   return [...sites.map(({ kept }) => kept), ...foreign].some((spec) => asks(spec));
+}
+
+/** True if a service has the same image, and a setting that is added or changed. One that is only removed comes back, like a removed guard. */
+function hasNewSettings(earlier: ServiceSpec, present: ServiceSpec): boolean {
+  const settings = ({ task }: ServiceSpec): Set<string> => {
+    const {
+      env = [],
+      command = [],
+      args = [],
+      secrets = [],
+      configs = [],
+      mounts = [],
+      labels = [],
+    } = task?.container ?? {};
+    const all = [env, command, args, secrets, configs, mounts, [...labels]].flat<unknown[][]>();
+    return new Set(all.map((one) => JSON.stringify(one)));
+  };
+  return imageOf(earlier) === imageOf(present) && !settings(present).isSubsetOf(settings(earlier));
 }
 
 /** The parts on which `part` depends, directly or not. */

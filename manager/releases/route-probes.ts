@@ -87,13 +87,3 @@ export function probeWarning(release: Release, part: PartRow): string | undefine
   if (answers.length === 0) return undefined;
   return `${name} answers ${answers.join(', and ')}. If that lasts, see "shoal service logs ${service?.name}"`;
 }
-
-/** Names each new login service whose answer to a request without credentials suggests a wrong address. */
-export function loginWarnings(release: Release, part: PartRow): readonly string[] {
-  return probedOf(release, part).flatMap(({ route, login: status }) => {
-    const login = routesOf(part.spec.service).find(({ name }) => name === route)?.guards
-      ?.forwardAuth;
-    if (login === undefined || status !== 404) return [];
-    return `the login service ${login.service} has answered GET ${login.path} with status 404, so ${routeTitle(route)} of ${part.spec.name} probably lets nobody in: check forward_auth`;
-  });
-}

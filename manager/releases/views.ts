@@ -41,7 +41,7 @@ import {
 import { seededByStack, volumesOfStack } from './stack-volumes.ts';
 import { pathWarning } from '../specs/path-warning.ts';
 import { isVisiblePreview, previewView } from './previews.ts';
-import { loginWarnings, probedOf, probeWarning } from './route-probes.ts';
+import { probedOf, probeWarning } from './route-probes.ts';
 import { checkpointView } from './checkpoints/views.ts';
 import { dataProgress, isUndoable } from './data-rollback.ts';
 import { unsavedDataWarning } from '../volumes/rules/unsaved-data.ts';
@@ -227,7 +227,6 @@ function concluded(
     conflict,
     ...strandedWarnings(view, progress),
     probeWarning(release, progress.part),
-    ...loginWarnings(release, progress.part),
     shown.Warning,
   ].filter(Boolean);
   return warnings.length === 0 ? shown : { ...shown, Warning: warnings.join('. ') };

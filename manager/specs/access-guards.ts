@@ -2,6 +2,7 @@
 import { defaultHost } from '../../common/pure/default-host.ts';
 import { GuardLabel, labelWord, LoginLabel, OpenLabel } from '../../common/pure/labels.ts';
 import { labelsByRoute } from '../../common/pure/route-names.ts';
+import { limitsAddresses } from '../../common/pure/service-routes.ts';
 import { wildcardOf } from '../../common/pure/wildcard.ts';
 import {
   newRouteGuards,
@@ -12,26 +13,26 @@ import {
 
 export interface AccessGuard {
   readonly name: string;
-  readonly labels: readonly string[];
-  /** The fields that the labels set. Undefined if the guard is absent or admits everyone. */
+  readonly label: string;
+  /** The fields that the label sets. Undefined if the guard is absent or admits everyone. */
   readonly of: (guards: RouteGuards) => Partial<RouteGuards> | undefined;
 }
 
 export const accessGuards: readonly AccessGuard[] = [
   {
     name: 'password',
-    labels: [GuardLabel.auth],
+    label: GuardLabel.auth,
     of: ({ authSecret, authSecretId }) => (authSecret ? { authSecret, authSecretId } : undefined),
   },
   {
     name: 'login',
-    labels: [LoginLabel.forwardAuth, LoginLabel.headers],
+    label: LoginLabel.forwardAuth,
     of: ({ forwardAuth }) => forwardAuth && { forwardAuth },
   },
   {
     name: 'allow list',
-    labels: [GuardLabel.allow],
-    of: ({ allow }) => (allow.length > 0 && !allow.includes('0.0.0.0/0') ? { allow } : undefined),
+    label: GuardLabel.allow,
+    of: ({ allow }) => (limitsAddresses(allow) ? { allow } : undefined),
   },
 ];
 
@@ -39,11 +40,15 @@ export function guardOf(route: HttpRoute, guard: AccessGuard): Partial<RouteGuar
   return guard.of(route.guards ?? newRouteGuards());
 }
 
-/** The guards of `route` that `other` lacks, or has in another form. */
+/** The guards of `route` that `other` lacks, or has in another form. Further identity headers of `other` make no difference. */
 export function differingGuards(route: HttpRoute, other: HttpRoute): readonly AccessGuard[] {
+  const passed = other.guards?.forwardAuth?.headers ?? [];
+  const textOf = (one: HttpRoute, guard: AccessGuard): string | undefined =>
+    JSON.stringify(guardOf(one, guard), (key, value) => (key === 'headers' ? undefined : value));
   return accessGuards.filter((guard) => {
     const own = guardOf(route, guard);
-    return own !== undefined && JSON.stringify(own) !== JSON.stringify(guardOf(other, guard));
+    const lacksHeader = own?.forwardAuth?.headers.some((name) => !passed.includes(name)) === true;
+    return own !== undefined && (lacksHeader || textOf(route, guard) !== textOf(other, guard));
   });
 }
 

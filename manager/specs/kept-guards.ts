@@ -1,6 +1,7 @@
 // Gives one version of a service the access guards of another, so that a guard can come before its code and outlast it.
-import { GuardLabel, RouteLabel, RuleLabel } from '../../common/pure/labels.ts';
+import { GuardLabel, LoginLabel, RouteLabel, RuleLabel } from '../../common/pure/labels.ts';
 import { isRouteLabel, labelsByRoute, routeLabel } from '../../common/pure/route-names.ts';
+import { wildcardOf } from '../../common/pure/wildcard.ts';
 import { routesOf } from '../../common/pure/service-routes.ts';
 import {
   newRouteGuards,
@@ -47,15 +48,22 @@ export function labelledRoutes(spec: ServiceSpec): readonly LabelledRoute[] {
   return routesOf(spec).map((route) => ({ route, labels: labels.get(route.name) ?? new Map() }));
 }
 
-/** Replaces or adds the routes with these names, and their labels. */
-export function withRoutes(spec: ServiceSpec, changed: readonly LabelledRoute[]): ServiceSpec {
-  if (changed.length === 0) return spec;
+/** Replaces or adds the routes with the names of `changed`, and removes those in `dropped`, with their labels. */
+export function withRoutes(
+  spec: ServiceSpec,
+  changed: readonly LabelledRoute[],
+  dropped: readonly HttpRoute[] = [],
+): ServiceSpec {
+  if (changed.length + dropped.length === 0) return spec;
   const labels = new Map([...spec.labels].filter(([label]) => !isRouteLabel(label)));
   const byName = new Map(labelsByRoute(spec.labels));
   for (const one of changed) byName.set(one.route.name, one.labels);
+  for (const { name } of dropped) byName.delete(name);
   for (const [name, own] of byName)
     for (const [label, value] of own) labels.set(routeLabel(label, name), value);
-  const all = [...routesOf(spec), ...changed.map(({ route }) => route)];
+  const all = [...routesOf(spec), ...changed.map(({ route }) => route)].filter(
+    (route) => !dropped.includes(route),
+  );
   const routes = [...new Map(all.map((one) => [one.name, one])).values()];
   const [route, ...moreRoutes] = withIdentityHeaders(
     routes.toSorted((left, right) => compareText(left.name, right.name)),
@@ -76,7 +84,10 @@ export function withGuardsOf(
   const sourceAt = routeLookup([...theirs.keys()]);
   const serverAt = routeLookup([...routesOf(spec), ...(beside ?? [])]);
   const successors = new Map(
-    continuedRoutes(routesOf(spec), routesOf(sources.find(({ name }) => name === spec.name))),
+    continuedRoutes(
+      routesOf(spec),
+      routesOf(sources.find(({ name }) => name === spec.name)),
+    ).filter(([was, is]) => was.path === is.path),
   );
   const names = new Set(labelsByRoute(spec.labels).keys());
   const changed = labelledRoutes(spec).flatMap((own) => {
@@ -94,7 +105,13 @@ export function withGuardsOf(
       .filter(({ host, path }) => path !== route.path || !route.hosts.includes(host))
       .map(needAt)
       .filter(({ guards }) => guards.length > 0);
-    const needs = [...addressesOf(route).map(needAt), ...unnamed];
+    // The default route stops serving a host once another route names it.
+    const roots = unnamed
+      .filter(({ host, path }) => path !== '/' && !isNamed(route, host))
+      .filter(({ host }) => !unnamed.some((one) => one.host === host && one.path === '/'))
+      .map(({ host }) => host);
+    const bare = [...new Set(roots)].map((host) => needAt({ host, path: '/' }));
+    const needs = [...addressesOf(route).map(needAt), ...unnamed, ...bare];
     return needs.some(({ guards }) => guards.length > 0) ? meet(own, needs, names) : [];
   });
   return withRoutes(spec, changed);
@@ -103,6 +120,15 @@ export function withGuardsOf(
 /** The spec that the rollback of a single service restores: it keeps the guards of the `present` one. */
 export function withOwnGuards(earlier: ServiceSpec, present: ServiceSpec): ServiceSpec {
   return withGuardsOf(earlier, [present], { beside: [] });
+}
+
+function isNamed({ hosts }: HttpRoute, host: string): boolean {
+  return hosts.includes(host) || hosts.includes(wildcardOf(host));
+}
+
+/** True for a route that `withGuardsOf` has added. */
+export function isKeptRoute({ name }: HttpRoute): boolean {
+  return /^guarded-\d+$/.test(name);
 }
 
 function addressesOf(route: HttpRoute): readonly Pick<Need, 'host' | 'path'>[] {
@@ -151,24 +177,37 @@ function copyAt(
   return withHosts({ route: { ...route, name, path, stripPath, guards, rules }, labels }, hosts);
 }
 
-/** The source's TLS comes with its guards, so that no password travels in clear. */
-function guarded(own: LabelledRoute, { source, guards: taken }: Need): LabelledRoute {
+function guarded(own: LabelledRoute, need: Need): LabelledRoute {
+  const { source, guards: taken } = need;
   if (taken.length === 0) return own;
-  const takesTls = own.route.tls === RouteTls.off;
   const labels = new Map(own.labels);
-  for (const label of [
-    ...taken.flatMap((one) => one.labels),
-    ...(takesTls ? [RouteLabel.tls] : []),
-  ]) {
-    const value = source.labels.get(label);
-    if (value === undefined) labels.delete(label);
-    else labels.set(label, value);
-  }
   let guards = own.route.guards ?? newRouteGuards();
-  for (const guard of taken) guards = { ...guards, ...guardOf(source.route, guard) };
-  if (takesTls)
-    guards = { ...guards, unnamedTls: source.route.guards?.unnamedTls ?? UnnamedTls.tlsNamed };
-  const { tls, tlsSecret, tlsSecretId } = takesTls ? source.route : own.route;
+  for (const guard of taken) {
+    labels.set(guard.label, source.labels.get(guard.label) ?? '');
+    guards = { ...guards, ...guardOf(source.route, guard) };
+  }
+  // Each version of the code gets the identity headers that it believes.
+  const headers = new Set(
+    [own, source].flatMap(({ route }) => route.guards?.forwardAuth?.headers ?? []),
+  );
+  if (guards.forwardAuth && headers.size > 0 && taken.some(({ name }) => name === 'login')) {
+    guards = { ...guards, forwardAuth: { ...guards.forwardAuth, headers: [...headers] } };
+    labels.set(LoginLabel.headers, [...headers].join());
+  }
   const rules = own.route.rules ?? (guards.forwardAuth && newRouteRules());
-  return { route: { ...own.route, guards, rules, tls, tlsSecret, tlsSecretId }, labels };
+  return withTls({ route: { ...own.route, guards, rules }, labels }, need);
+}
+
+/** A password or a login comes with the TLS that the source has for that host, so that neither travels in clear. */
+function withTls(own: LabelledRoute, { host, source, guards: taken }: Need): LabelledRoute {
+  const { tls, tlsSecret, tlsSecretId, hosts } = source.route;
+  const unnamedTls = source.route.guards?.unnamedTls ?? UnnamedTls.tlsNamed;
+  const asks = taken.some(({ name }) => name !== 'allow list');
+  if (own.route.tls !== RouteTls.off || !asks || !hosts.includes(host)) return own;
+  const labels = new Map(own.labels);
+  const label = source.labels.get(RouteLabel.tls);
+  if (label !== undefined) labels.set(RouteLabel.tls, label);
+  else if (unnamedTls === UnnamedTls.tlsRequired) labels.delete(RouteLabel.tls);
+  const guards = own.route.guards && { ...own.route.guards, unnamedTls };
+  return { route: { ...own.route, guards, tls, tlsSecret, tlsSecretId }, labels };
 }

@@ -1,5 +1,5 @@
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../proto/gen/specs.ts';
-import { canonicalHeader } from '../../common/pure/header-names.ts';
+import { canonicalHeader, usualIdentityHeaders } from '../../common/pure/header-names.ts';
 import { routesOf } from '../../common/pure/service-routes.ts';
 import { formerRoute } from './routes.ts';
 import {
@@ -66,8 +66,13 @@ function lostIdentityHeaders(before: HttpRoute, { guards, rules }: HttpRoute): r
   const names = rules
     ? [...rules.identityHeaders, ...rules.requestHeaders.map(({ name }) => name)]
     : [];
-  const removed = new Set(names.map(canonicalHeader));
-  return before.rules?.identityHeaders.filter((name) => !removed.has(canonicalHeader(name))) ?? [];
+  const removed = [
+    ...names.map(canonicalHeader),
+    ...(rules?.identityHeaders[0] || guards?.forwardAuth ? usualIdentityHeaders : []),
+  ];
+  const isRemoved = (name: string): boolean =>
+    removed.some((one) => (one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : name === one));
+  return before.rules?.identityHeaders.filter((name) => !isRemoved(canonicalHeader(name))) ?? [];
 }
 
 export function successions(from?: ServiceSpec, to?: ServiceSpec): Succession[] {

@@ -10449,7 +10449,7 @@ export interface ProbedRoute {
   readonly after: number;
   /** `HttpRoute.name`. */
   readonly route: string;
-  /** The status with which a login service that the route newly asks has answered without credentials. Needs the feature `routeRules`. */
+  /** Only level 7 has stored it: the status with which a new login service answered without credentials. */
   readonly login: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

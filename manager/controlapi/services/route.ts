@@ -36,6 +36,8 @@ import { routesOf } from '../../../common/pure/service-routes.ts';
 import { routeLabel, labelsByRoute, inRoute } from '../../../common/pure/route-names.ts';
 import { ruleLabelsOf } from '../../specs/rule-labels.ts';
 import { checkRedirectLoops } from '../../specs/redirect-loops.ts';
+import { isKeptRoute } from '../../specs/kept-guards.ts';
+import { stackOf } from '../../specs/stack.ts';
 import { isOpenOnPurpose } from '../../specs/access-guards.ts';
 import { lostGuardsText, opens, successions } from '../../specs/lost-guards.ts';
 import { clearPasswordFault, withUnnamedTls } from '../../specs/unnamed-tls.ts';
@@ -64,7 +66,11 @@ export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceS
   const [route, ...moreRoutes] = routes.map((one) =>
     inRoute(one.name, () => {
       if (!isKept) checkRoute(view, one, spec, routesOf(current));
-      const needsTls = !isKept && one.guards?.authSecret && hasFeature(view, 'passwordTls');
+      // A rollback brings its routes along, and a password that 0.7.0 stored stays as it was.
+      const stored = routesOf(spec).find(({ name }) => name === one.name)?.guards;
+      const isOld = Boolean(stored?.authSecret) && stored?.unnamedTls === UnnamedTls.tlsNamed;
+      const needsTls =
+        !isKept && !isOld && one.guards?.authSecret && hasFeature(view, 'passwordTls');
       return withSecretId(view, needsTls ? withUnnamedTls(one, spec, UnnamedTls.tlsRequired) : one);
     }),
   );
@@ -174,7 +180,7 @@ export function guardRoute(
 /** A host that the spec already names passes, so that a service which lost it in a rollback can still be updated. */
 function checkHostsFree(
   view: StoreView,
-  { id, before }: SpecChange,
+  { id, before, after }: SpecChange,
   route: HttpRoute,
   outgoingIds?: ReadonlySet<string>,
 ): void {
@@ -183,7 +189,11 @@ function checkHostsFree(
     const owner = routeOwner(view, host, route.path);
     if (owner === undefined || owner === id || known.includes(host) || outgoingIds?.has(owner))
       continue;
-    const name = view.service(asId<'service'>(owner))?.current.spec.name ?? owner;
+    const holder = view.service(asId<'service'>(owner))?.current.spec;
+    // A release takes over the route with which a rollback has kept a guard.
+    const isKept = commonHosts([route], routesOf(holder).filter(isKeptRoute)).includes(host);
+    if (outgoingIds && isKept && holder && stackOf(holder) === stackOf(after)) continue;
+    const name = holder?.name ?? owner;
     const label = route.guards?.redirectFrom.includes(host)
       ? GuardLabel.redirectFrom
       : RouteLabel.host;

@@ -3,7 +3,7 @@ import { LoginLabel, RouteLabel } from '../../../common/pure/labels.ts';
 import { routeLabel } from '../../../common/pure/route-names.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { untriedLogins } from '../../releases/guards.ts';
+import { untriedRoutes } from '../../releases/guards.ts';
 import { labelledRoutes } from '../../specs/kept-guards.ts';
 import type { StoreView } from '../../store/view.ts';
 import { RouteTls, type ForwardAuth, type ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -77,7 +77,7 @@ export function hasTriedLogins(
   members: readonly ServicePlan[],
 ): boolean {
   const row = stored.row(Table.stacks, stack);
-  return members.every(({ spec }) => untriedLogins(stored, row, spec).length === 0);
+  return members.every(({ spec }) => untriedRoutes(stored, row, spec).length === 0);
 }
 
 /** Refuses a deploy that newly serves a login's pages in clear on the host of a site with TLS. */

@@ -1,5 +1,6 @@
 // What a plan says about the hosts that services share, or pass to each other.
 import { shortList } from '../../../proto/http/doctor-report.ts';
+import { isKeptRoute } from '../../specs/kept-guards.ts';
 import { probeOf } from '../../specs/route-probe.ts';
 import { commonHosts, servedRoutes } from '../../specs/routes.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
@@ -15,7 +16,8 @@ export function heirsOf(
   holder: ServicePlan,
   members: readonly ServicePlan[],
 ): readonly ServicePlan[] {
-  const served = holder.before ? servedRoutes(stored, holder.before) : [];
+  const all = holder.before ? servedRoutes(stored, holder.before) : [];
+  const served = holder.action === 'remove' ? all : all.filter((route) => !isKeptRoute(route));
   return members.filter(
     ({ id, spec }) => id !== holder.id && commonHosts(served, routesOf(spec)).length > 0,
   );

@@ -88,6 +88,7 @@ export function planService(given: ServiceContext, wanted: WantedService): Servi
     labelledLike: !given.runsJobs || wanted.spec.oneOff ? wanted.spec : before?.current.spec,
     declaresPolicy: declaresPolicy(draft.view, wanted),
     isBuilt: wanted.isBuilt,
+    outgoingIds: new Set<string>(),
     appliesDormant: wanted.recreate === true && given.runsJobs,
     isImagePending: wanted.pendingImage !== undefined,
   };

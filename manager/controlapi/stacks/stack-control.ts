@@ -40,7 +40,7 @@ import { checkpointRelease } from './one-off-checkpoint.ts';
 import { storeOneOff } from './one-off-staging.ts';
 import { nextOrigin } from './origin.ts';
 import { checkAcceptedPaths } from './plan-paths.ts';
-import { basisOf, type Goal, type PlanContext, type Planned } from './plan.ts';
+import { basisOf, type PlanContext, type Planned } from './plan.ts';
 import { checkAccepted, Planner, type StackParts } from './planner.ts';
 import { removeStack, withoutClient } from './removal.ts';
 import { rollbackTarget, stopPlan, undoingQuestions, withTarget } from './rollback.ts';
@@ -257,16 +257,22 @@ export class StackControl implements StackApi {
     // A plain rollback completes an undo that has failed after its swap.
     const mayBeHeld = !!data || (!!row?.releases.hold && caller.context.role === 'admin');
     const target = rollbackTarget(staging.proposer.view, stack, row, { to, mayBeHeld });
-    const goalOf = (context: PlanContext): Goal =>
-      withPresentGuards(
-        context,
-        data ? goalWithData(context, target, data, request) : goalWithoutData(context, target),
-        target,
-        request.Answers,
-      );
     const nodes = this.#planner.nodes(caller.context);
     const options = { stack, runsJobs: false, accepted: request.HostPaths };
-    const planned = await this.#planner.plan(staging, caller, options, goalOf);
+    const planWith = (answers: readonly string[]): Promise<Planned> =>
+      this.#planner.plan(staging, caller, options, (context) => {
+        const goal = data
+          ? goalWithData(context, target, data, request)
+          : goalWithoutData(context, target);
+        return withPresentGuards(context, goal, target, answers);
+      });
+    const { Answers = [] } = request;
+    const first = await planWith(Answers);
+    // A yes to `open/SERVICE` also gives up the guards that the service would keep, so the plan must show that.
+    const asked = first.plan.Questions.map(({ ID }) => ID).filter(
+      (id) => id.startsWith('open/') && !Answers.includes(id),
+    );
+    const planned = asked.length === 0 ? first : await planWith([...Answers, ...asked]);
     const versioned = await withVersionQuestions(nodes, planned, { returning: data?.volumes });
     const undoing = to || data ? [] : undoingQuestions(row, target);
     const Questions = [...versioned.plan.Questions, ...undoing];

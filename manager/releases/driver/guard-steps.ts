@@ -10,12 +10,18 @@ import {
   type Release,
   type ReleaseFault,
 } from '../../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { secretReads } from '../../controlapi/secrets/secret.ts';
 import { guardRoute } from '../../controlapi/services/route.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
+import { keepsLabels } from '../../controlapi/validate/dormant-labels.ts';
+import { isKeptRoute, withRoutes } from '../../specs/kept-guards.ts';
+import { portsOf } from '../../specs/port-addresses.ts';
+import { whyPrivate } from '../../specs/private-ports.ts';
+import { routeLabelsOf } from '../../specs/route-labels.ts';
+import { commonHosts } from '../../specs/routes.ts';
+import { routesOf } from '../../../common/pure/service-routes.ts';
 import { loginService, newLogins } from '../../specs/forward-auth.ts';
 import { keptGuardNames } from '../../specs/lost-guards.ts';
 import { servesTraffic } from '../../specs/serving.ts';
@@ -63,10 +69,23 @@ export function nextOpening(scope: Site): Draft | undefined {
     const held = withHeldGuards(view, release, part, wanted);
     const { spec } = row.current;
     // A change that a user has made since stays.
-    if (held !== wanted && isSameSpec(withRoutesOf(spec, held), spec))
+    if (held !== wanted && keepsLabels(routeLabelsOf(spec, held), spec, held))
       return routeChange(scope, row, withRoutesOf(spec, wanted));
   }
-  return undefined;
+  return nextHandingOver(scope);
+}
+
+/** Removes a route that has kept a guard, once the service that is to have its address runs. */
+function nextHandingOver(scope: Site): Draft | undefined {
+  const rows = servicesOfStack(scope.view, scope.stack.id);
+  const named = partsOf(scope.view, scope.release)
+    .flatMap(({ spec }) => routesOf(spec.service))
+    .filter((one) => !isKeptRoute(one));
+  return firstChange(scope, rows, (spec) => {
+    const isNamed = (one: HttpRoute): boolean =>
+      commonHosts([one], named).length === one.hosts.length;
+    return withRoutes(spec, [], routesOf(spec).filter(isKeptRoute).filter(isNamed));
+  });
 }
 
 /** After a failure, gives a path that the release was to guard its guards in the service that serves it now. */
@@ -141,11 +160,17 @@ export function withKeptGuards(
       const row = loginService(view, login);
       return !row || !view.tasksOfService(row.id).some(servesTraffic);
     });
+  const bypass = sites
+    .flatMap(({ kept }) => portsOf(kept).filter((port) => whyPrivate(kept, port)))
+    .find(({ addresses }) => addresses.length === 0);
   const names = sites.map(({ kept }) => shortName(stack.id, kept));
   const back = currentRelease(stack)?.number;
   const text = [
     `the rollback keeps ${shortList(guards)}`,
     down ? `, so visitors get 503 until ${down.service} works` : '',
+    bypass
+      ? `, but port ${bypass.publishedPort || bypass.targetPort} is still open to everyone`
+      : '',
     back ? ` (to undo that, run "${openingCommand(stack.id, back, names)}")` : '',
   ].join('');
   // The cause may quote a task's output, which must come last.

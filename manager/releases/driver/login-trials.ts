@@ -1,24 +1,23 @@
-// Tries each new login service with a request without credentials, before the site that asks it gets its new spec.
+// Tries each new or changed login service with a request without credentials, before the site that asks it gets its new spec.
 import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
-import { newProbedRoute, type ProbedRoute } from '../../../proto/gen/objects.ts';
 import type { ForwardAuth, HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isOpenOnPurpose } from '../../specs/access-guards.ts';
 import { isSameLogin, isTurnedOff, loginService } from '../../specs/forward-auth.ts';
-import { loginProbe } from '../../specs/route-probe.ts';
-import { partsOf } from '../../specs/stack.ts';
+import { loginProbe, probeOf } from '../../specs/route-probe.ts';
+import { isChanged, partsOf } from '../../specs/stack.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { isAsleep } from '../../store/replicas.ts';
 import type { PartRow } from '../../store/tables/stacks.ts';
 import type { StartProbe } from '../../traffic/route-probes.ts';
 import { RouteTrial } from '../../traffic/route-trial.ts';
-import { untriedLogins } from '../guards.ts';
+import { untriedRoutes } from '../guards.ts';
 import { dependenciesOf } from '../kept-logins.ts';
 import { faultWith, isSettled, type PartProgress, type ReleaseEvidence } from '../progress.ts';
 import type { Scope } from './steps.ts';
 
-/** A login service that is up may be silent for this long. */
-const silenceMs = 30_000;
+/** A login service that is up may be silent, or answer with errors, for this long. */
+const patienceMs = 30_000;
 
 interface Subject {
   readonly part: PartRow;
@@ -27,12 +26,22 @@ interface Subject {
   readonly login: ForwardAuth;
 }
 
+type LoginEvidence = ReleaseEvidence & { readonly kind: 'fatal' | 'unready' };
+
 /** A login that has not passed, with what speaks against it. */
 export interface OpenLogin {
   readonly login: ForwardAuth;
-  /** The site that waits for it. A site on which the login service depends cannot. */
-  readonly waiting: PartRow | undefined;
-  readonly evidence: Omit<ReleaseEvidence, 'kind'> & { readonly kind: 'fatal' | 'unready' };
+  readonly site: PartRow;
+  /** The login service's part and its dependencies. The site waits for the login unless it is among them. */
+  readonly needed: readonly PartRow[];
+  readonly evidence: LoginEvidence;
+}
+
+interface Trial {
+  readonly calls: RouteTrial;
+  readonly sinceMs: number;
+  /** 0 without a response. */
+  status: number;
 }
 
 /** The trials of one release, on the monotonic clock. A new leader repeats them. */
@@ -40,7 +49,7 @@ export class LoginTrials {
   readonly releaseId: string;
   readonly #start: StartProbe | undefined;
   /** By the names of the part and the route. */
-  readonly #trials = new Map<string, Subject & { trial: RouteTrial; sinceMs: number }>();
+  readonly #trials = new Map<string, Trial>();
 
   constructor(releaseId: string, start: StartProbe | undefined) {
     this.releaseId = releaseId;
@@ -49,65 +58,65 @@ export class LoginTrials {
 
   poll(scope: Scope, all: readonly PartProgress[], now: DecideTime): readonly OpenLogin[] {
     const { view, stack, release } = scope;
+    // A rollback and a schedule bring no new login, and must not fail for an old one.
+    const isJudged = release.rollbackTo === 0 && !release.isScheduled;
     return all.flatMap(({ part }) => {
       const { service: spec } = part.spec;
-      return (spec ? untriedLogins(view, stack, spec) : []).flatMap(({ name, login }) => {
-        const route = routesOf(spec).find((one) => one.name === name);
+      const untried = spec ? untriedRoutes(view, stack, spec) : [];
+      return routesOf(spec).flatMap((route) => {
+        const login = route.guards?.forwardAuth;
+        if (!spec || !login) return [];
         const own = all.find((one) => one.part.spec.service?.name === login.service);
-        if (!spec || !route) return [];
+        if (!untried.includes(route) && !(isJudged && own && isChanged(own.part))) return [];
         const subject = { part, spec, route, login };
-        const evidence =
-          own && !isSettled(own) ? against(subject, 'unready') : this.#try(scope, subject, now);
-        const first = own ? [own.part, ...dependenciesOf(partsOf(view, release), own.part)] : [];
-        return evidence
-          ? { login, evidence, waiting: first.includes(part) ? undefined : part }
-          : [];
+        const isUp = own === undefined || isSettled(own);
+        if (isUp && !isJudged) return [];
+        const evidence = isUp ? this.#try(scope, subject, now) : against(subject, 'unready');
+        const needed = own ? [own.part, ...dependenciesOf(partsOf(view, release), own.part)] : [];
+        return evidence ? { login, site: part, needed, evidence } : [];
       });
     });
   }
 
-  /** Adds the statuses of the logins to those of the routes. */
-  withResults(probed: readonly ProbedRoute[]): readonly ProbedRoute[] {
-    const all = new Map(probed.map((one) => [`${one.service}/${one.route}`, one]));
-    for (const [key, { part, route, trial }] of this.#trials) {
-      const known = all.get(key) ?? newProbedRoute({ service: part.spec.name, route: route.name });
-      if (trial.status) all.set(key, { ...known, login: trial.status });
-    }
-    return [...all.values()];
-  }
-
-  /** Any refusal passes, because the probe is about no real request. */
-  #try(
-    { view, release }: Scope,
-    subject: Subject,
-    { nowMs }: DecideTime,
-  ): OpenLogin['evidence'] | undefined {
+  #try({ view }: Scope, subject: Subject, { nowMs }: DecideTime): LoginEvidence | undefined {
     const { part, spec, route, login } = subject;
-    // A rollback and a schedule bring no new login, and must not fail for an old one.
-    if (release.rollbackTo !== 0 || release.isScheduled) return undefined;
     const target = loginService(view, login);
     if (!target) return against(subject, 'fatal');
     if (isAsleep(target) || isTurnedOff(target)) return undefined;
-    const key = `${part.spec.name}/${route.name}`;
-    const { trial, sinceMs } = this.#trials.getOrInsertComputed(key, () => ({
-      ...subject,
-      trial: new RouteTrial(loginProbe(route, login, target.current.spec), this.#start),
+    const trial = this.#trials.getOrInsertComputed(`${part.spec.name}/${route.name}`, () => ({
+      calls: new RouteTrial(loginProbe(route, login, target.current.spec), this.#start),
       sinceMs: nowMs,
+      status: 0,
     }));
-    if (!trial.status) trial.poll(view, target, nowMs, true);
-    if (!trial.status) return against(subject, nowMs - sinceMs < silenceMs ? 'unready' : 'fatal');
-    if (trial.status >= 300 || isOpenOnPurpose(spec, route) || !hasFeature(view, 'openRoutes'))
-      return undefined;
-    const cause = `the login service ${login.service} admits everyone to ${routeTitle(route.name)} of ${part.spec.name}: it has answered GET ${login.path} without credentials with status ${trial.status}. Check forward_auth, or set "open: true" in the route if ${route.path} is open on purpose`;
+    // An older node's probe does not name the path, which some login services answer with an error.
+    const isStrict = hasFeature(view, 'openRoutes');
+    const acceptsErrors = !isStrict || probeOf(route, spec) === undefined;
+    const isAnswer = (status: number): boolean =>
+      status > 0 && (acceptsErrors || (status !== 404 && status < 500));
+    if (!isAnswer(trial.status)) {
+      trial.calls.status = undefined;
+      trial.calls.poll(view, target, nowMs, true);
+      trial.status = trial.calls.status ?? trial.status;
+    }
+    const { status, sinceMs } = trial;
+    if (!isAnswer(status))
+      return against(subject, nowMs - sinceMs < patienceMs ? 'unready' : 'fatal', status);
+    if (status >= 300 || isOpenOnPurpose(spec, route) || !isStrict) return undefined;
+    const cause = `the login service ${login.service} admits everyone to ${routeTitle(route.name)} of ${part.spec.name}: it has answered GET ${login.path} without credentials with status ${status}. Check forward_auth, or set "open: true" in the route if ${route.path} is open on purpose`;
     return { kind: 'fatal', fault: faultWith(part.spec.name, cause) };
   }
 }
 
 function against(
   { part, route, login }: Subject,
-  kind: 'fatal' | 'unready',
-): OpenLogin['evidence'] {
-  const cause = `${routeTitle(route.name)} of ${part.spec.name} cannot reach its login service ${login.service} on port ${login.port}`;
+  kind: LoginEvidence['kind'],
+  status = 0,
+): LoginEvidence {
+  const site = `${routeTitle(route.name)} of ${part.spec.name}`;
+  const cause =
+    status === 0
+      ? `${site} cannot reach its login service ${login.service} on port ${login.port}`
+      : `the login service ${login.service} of ${site} answers GET ${login.path} with status ${status}. Check forward_auth, or set "probe: off" in the route if that is its refusal`;
   return { kind, fault: faultWith(part.spec.name, cause) };
 }
 

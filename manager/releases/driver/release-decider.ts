@@ -74,7 +74,7 @@ import { nextReturn } from './database-return.ts';
 import { replacedLogins, routeHandovers } from './route-handover.ts';
 import { loginsInUse } from '../guards.ts';
 import { nextCovering, nextGuarding, nextOpening, withKeptGuards } from './guard-steps.ts';
-import { hasPassed, LoginTrials } from './login-trials.ts';
+import { hasPassed, LoginTrials, type OpenLogin } from './login-trials.ts';
 import { withEffects } from '../checkpoints/advice.ts';
 import { unexitedJobs } from '../waiting.ts';
 import {
@@ -312,23 +312,38 @@ function advance(scope: Scope, now: DecideTime, { probes, logins, routes }: Watc
   if (verdict.outcome === 'succeed') {
     const opening = nextOpening(scope);
     if (opening !== undefined) return opening;
-    const results = routes
-      ? { probed: logins.withResults(routes.probed(release)) }
-      : probes.poll(view, now.nowMs);
+    const results = routes ? { probed: routes.probed(release) } : probes.poll(view, now.nowMs);
     if (results === undefined) return nowMs + routePollMs;
     const tally = releaseTally(all);
     return succeed({ ...scope, release: { ...release, tally, ...results } });
   }
   if (verdict.cause.kind !== 'unready') return nowMs + routePollMs;
-  const due = open.filter(({ part }) => !untried.some(({ waiting }) => waiting === part));
+  const due = withoutWaitingSites(scope, open, untried);
   const { draft, refused } = firstAdmitted(due, (part) => forwardStep(scope, part));
   if (draft !== undefined) return nextSharedHomes(view, release, nowMs) ?? draft;
   // A service that is written later may give up the port or route that this one needs.
-  const mayResolve = open.some(({ condition, awaits }) => !condition && awaits) && isStarting(open);
+  const mayResolve =
+    due.length < open.length ||
+    (open.some(({ condition, awaits }) => !condition && awaits) && isStarting(open));
   if (refused === undefined || (mayResolve && isCollision(refused.error)))
     return wakeAtMs(open, untried.length > 0 ? nowMs + routePollMs : deadlineMs, nowMs);
   const { name } = refused.part.spec;
   return judge(scope, fatal(`${name} cannot be released: ${errorText(refused.error)}`, name), all);
+}
+
+/** A site waits for its login, unless the login service cannot start first: it depends on the site, or needs a port or a route of it. */
+function withoutWaitingSites(
+  scope: Scope,
+  open: readonly PartProgress[],
+  untried: readonly OpenLogin[],
+): readonly PartProgress[] {
+  const waits = ({ site, needed }: OpenLogin): boolean => {
+    const first = open.filter(({ part }) => needed.includes(part));
+    const { draft, refused } = firstAdmitted(first, (part) => forwardStep(scope, part));
+    return !needed.includes(site) && (draft !== undefined || refused === undefined);
+  };
+  const waiting = untried.filter(waits).map(({ site }) => site);
+  return open.filter(({ part }) => !waiting.includes(part));
 }
 
 function isStarting(all: readonly PartProgress[]): boolean {

@@ -166,12 +166,43 @@ describe.each([false, true])('a failed release (the leader changes at each step:
     expect(rig.named('gate').current.spec.task.container.env).toEqual(env);
   });
 
+  test("brings back a login service's setting that it has removed", async () => {
+    const web = (keys) => routed(asking('gate'), { ...keys, depends_on: { gate: {} } });
+    const before = { web: web(), gate: { environment: { GROUP: 'staff' } } };
+    const rig = await failing([before], [{ web: web(crash), gate: {} }]);
+    expect(rig.named('gate').current.spec.task.container.env).toEqual(['GROUP=staff']);
+  });
+
+  test('leaves the old version its identity headers', async () => {
+    const site = (header, keys) => [
+      { web: routed({ ...asking('gate'), identity_headers: [header] }, keys), gate: {} },
+    ];
+    const rig = await failing(site('X-Tenant'), site('X-Org', crash));
+    expect(rig.named('web').current.spec.route.guards.forwardAuth.headers).toContain('X-Tenant');
+  });
+
+  test('leaves the default route open, and without TLS, beside a guarded path', async () => {
+    const routes = [{ tls: 'internal' }, { path: '/admin', auth, tls: 'internal' }];
+    const before = [{ web: routed({ host: '*' }) }];
+    const rig = await failing(before, [{ web: routed(routes, crash) }, staff('ann')]);
+    expect(['b.test/', 'a.test/', 'a.test/admin'].map((one) => rig.at(one))).toEqual([
+      'open',
+      'open',
+      'ann',
+    ]);
+    expect(rig.named('web').current.spec.route.tls).toBe(RouteTls.off);
+  });
+
   test('guards the path of a service that it removes again', async () => {
     const admin = routed({ path: '/admin', allow }, crash);
     const rig = await failing([{ web: routed({}) }], [{ web: routed({}), admin }], 'a.test/admin');
     expect(rig.seen['a.test/']).toEqual(['open']);
     expect(rig.seen['a.test/admin']).not.toContain('open');
     expect(rig.at('a.test/admin')).toBe(allow);
+    rig.watch('a.test/admin');
+    await rig.deploy({ admin: { ...admin, image: 'web:1' } });
+    expect(rig.seen['a.test/admin']).not.toContain('open');
+    expect(servedRoutes(rig.view, rig.named('admin'))).toHaveLength(1);
   });
 
   test('guards only the host that it was to guard', async () => {
@@ -261,6 +292,35 @@ describe('a release', () => {
     for (const _ of [1, 2])
       expect((await rig.deploy(project())).Failure.Cause).toContain('set "open: true"');
     expect((await rig.deploy(project({ open: true }))).State).toBe('succeeded');
+  });
+
+  test('tries a login service that it changes, and brings the old one back', async () => {
+    const rig = new Rig();
+    await rig.deploy({ web: routed(asking('login')), login: {} });
+    const { Failure } = await rig.deploy({
+      web: routed(asking('login')),
+      login: { image: 'login:open' },
+    });
+    expect(Failure.Cause).toContain('admits everyone');
+    expect(rig.running()).toContain('login login:1');
+  });
+
+  test.each(['api', 'gate'])(
+    'adds a login while a route of the site passes to %s',
+    async (name) => {
+      const rig = new Rig();
+      await rig.deploy({ web: routed([{}, { host: 'b.test', port: 81 }]) });
+      const next = { web: routed(asking('gate')), gate: {}, [name]: routed({ host: 'b.test' }) };
+      expect((await rig.deploy(next)).State).toBe('succeeded');
+    },
+  );
+
+  test('replaces an allow list with a password that says tls: off', async () => {
+    const rig = new Rig();
+    await rig.deploy({ web: { 'x-shoal': { route: { host: 'a.test', allow } } } });
+    const next = [{ web: routed({ auth }) }, { ...staff('ann'), ...accepting('open/web') }];
+    await rig.deploy(...next);
+    expect([rig.at(), (await rig.plan(...next)).Unchanged]).toEqual(['ann', true]);
   });
 
   test('does not wait for a login service that depends on the site', async () => {

@@ -26,7 +26,7 @@ const texts = (notes) => notes.map(({ Message }) => Message).join('\n');
 class Rig extends ReleasesRig {
   /** Port 5432 speaks no HTTP. */
   startProbe(_node, { probe }) {
-    return { outcome: { 5432: 0, 4180: 500, 4181: 401, 4404: 404 }[probe?.port] ?? 200 };
+    return { outcome: { 5432: 0, 4180: 302, 4181: 401, 4500: 500, 4404: 404 }[probe?.port] ?? 200 };
   }
 
   get sets() {
@@ -408,27 +408,27 @@ describe('forward auth', () => {
     expect(State).toBe(state);
   });
 
-  test('a plan names an identity header that it drops', async () => {
+  test('a plan names an unusual identity header that it drops', async () => {
     const rig = new Rig();
-    const fewer = project({ identity_headers: ['x-forwarded-user'] });
-    const text = 'removes the protection against a forged Remote-User from a.test';
-    await rig.deploy(fewer);
-    expect((await rig.deploy(project())).Plan.Warnings).toEqual([]);
-    expect(texts((await rig.plan(fewer)).Warnings)).toBe(`this ${text}`);
+    await rig.deploy(project({ identity_headers: ['Remote-User', 'X-Tenant'] }));
+    expect(texts((await rig.plan(project({ identity_headers: null }))).Warnings)).toBe(
+      'this removes the protection against a forged X-Tenant from a.test',
+    );
   });
 
   test.each([
-    [4404, expect.stringMatching(/status 404.*lets nobody in/)],
-    [4181, undefined],
-  ])('a deploy judges the answer of a new login service on port %i', async (port, warning) => {
-    const { State, Services } = await new Rig().deploy(
-      project({ forward_auth: `login:${port}/a` }),
-    );
-    expect([State, Services.find(({ Name }) => Name === 'web').Warning]).toEqual([
-      'succeeded',
-      warning,
-    ]);
-  });
+    [4404, {}, /status 404.*"probe: off"/],
+    [4500, {}, /status 500/],
+    [4404, { probe: 'off' }, /^$/],
+  ])(
+    'a deploy judges the answer of a new login service on port %i %j',
+    async (port, keys, cause) => {
+      const { Failure } = await new Rig().deploy(
+        project({ forward_auth: `login:${port}/a`, ...keys }),
+      );
+      expect(Failure?.Cause ?? '').toMatch(cause);
+    },
+  );
 
   test("the plan refuses a login page without the site's TLS", async () => {
     const errorsOf = (keys) =>
