@@ -229,7 +229,10 @@ function putServiceSpec(service: ServiceRow, spec: ServiceSpec, at: Stamp): Serv
 
 /** The level that the ports of an endpoint or of a task's status need. */
 export function portsLevel({ ports }: { readonly ports: readonly PortConfig[] }): number {
-  return levelNeeded({ composeBehaviours: hasPortAddresses(ports) });
+  return levelNeeded({
+    composeBehaviours: hasPortAddresses(ports),
+    privatePorts: ports.some(({ admitsContainers }) => admitsContainers),
+  });
 }
 
 function hasPortAddresses(ports: readonly PortConfig[]): boolean {
