@@ -47,7 +47,7 @@ function hasNewSettings(earlier: ServiceSpec, present: ServiceSpec): boolean {
       mounts = [],
       labels = [],
     } = task?.container ?? {};
-    const all = [env, command, args, secrets, configs, mounts, [...labels]].flat<unknown[][]>();
+    const all = [env, command, args, secrets, configs, mounts, [...labels]].flat();
     return new Set(all.map((one) => JSON.stringify(one)));
   };
   return imageOf(earlier) === imageOf(present) && !settings(present).isSubsetOf(settings(earlier));

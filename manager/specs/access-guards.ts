@@ -44,7 +44,9 @@ export function guardOf(route: HttpRoute, guard: AccessGuard): Partial<RouteGuar
 export function differingGuards(route: HttpRoute, other: HttpRoute): readonly AccessGuard[] {
   const passed = other.guards?.forwardAuth?.headers ?? [];
   const textOf = (one: HttpRoute, guard: AccessGuard): string | undefined =>
-    JSON.stringify(guardOf(one, guard), (key, value) => (key === 'headers' ? undefined : value));
+    JSON.stringify(guardOf(one, guard), (key, value: unknown) =>
+      key === 'headers' ? undefined : value,
+    );
   return accessGuards.filter((guard) => {
     const own = guardOf(route, guard);
     const lacksHeader = own?.forwardAuth?.headers.some((name) => !passed.includes(name)) === true;

@@ -40,7 +40,7 @@ import { checkpointRelease } from './one-off-checkpoint.ts';
 import { storeOneOff } from './one-off-staging.ts';
 import { nextOrigin } from './origin.ts';
 import { checkAcceptedPaths } from './plan-paths.ts';
-import { basisOf, type PlanContext, type Planned } from './plan.ts';
+import { basisOf, type Planned } from './plan.ts';
 import { checkAccepted, Planner, type StackParts } from './planner.ts';
 import { removeStack, withoutClient } from './removal.ts';
 import { rollbackTarget, stopPlan, undoingQuestions, withTarget } from './rollback.ts';
