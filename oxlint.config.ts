@@ -1,5 +1,5 @@
 import { defineConfig, type OxlintOverride } from 'oxlint';
-import { globsOf } from './test/tidy/layout.ts';
+import { deterministicModules, globsOf } from './test/tidy/layout.ts';
 
 function ban(names: readonly string[], message: string): { name: string; message: string }[] {
   return names.map((name) => ({ name, message }));
@@ -12,7 +12,6 @@ const bannedInPure = [
     'Pure code is synchronous: return a value and let the shell wait.',
   ),
   ...ban(['structuredClone'], 'Data is readonly: copy the fields that change.'),
-  ...ban(['TextEncoder', 'TextDecoder'], 'Use common/pure/utf8.'),
   ...ban(['globalThis'], 'Import what you need; pure code does not use the global object.'),
   ...ban(
     [
@@ -44,6 +43,10 @@ const bannedInShell = [
 ];
 
 const bannedInBoth = [
+  ...ban(
+    ['Temporal'],
+    "Homebrew's Node.js and Safari lack it: use common/pure/rfc3339 or the Calendar port.",
+  ),
   ...ban(['Intl'], 'Compare and format text directly; the result must not depend on a locale.'),
   ...ban(
     ['WeakRef', 'FinalizationRegistry'],
@@ -57,12 +60,12 @@ const bannedInBoth = [
   ...ban(['process'], 'Configuration is parsed once and passed to constructors.'),
   ...ban(['Buffer'], 'Use Uint8Array and common/pure/bytes.'),
   ...ban(['fetch'], 'Do I/O through a port.'),
-  ...ban(['crypto'], 'Secrets come from the Entropy port, hashes from common/pure/hash.'),
+  ...ban(['crypto'], 'Secrets come from the Entropy port, hashes from node:crypto.'),
   ...ban(['console'], 'Log through the Log port, or return the message.'),
   ...ban(['SharedArrayBuffer', 'Atomics'], 'Threads communicate through ports only.'),
 ];
 
-/** Rules that keep pure and shell code deterministic and independent of Node. */
+/** Rules that keep pure and shell code deterministic. */
 function determinism(globals: ReturnType<typeof ban>): NonNullable<OxlintOverride['rules']> {
   return {
     'no-restricted-globals': [
@@ -90,7 +93,14 @@ function determinism(globals: ReturnType<typeof ban>): NonNullable<OxlintOverrid
     ],
     'no-restricted-imports': [
       'error',
-      { patterns: [{ group: ['node:*'], message: 'Only edge code touches Node: take a port.' }] },
+      {
+        patterns: [
+          {
+            group: ['node:*', 'node:*/*', ...deterministicModules.map((name) => `!${name}`)],
+            message: 'Only edge code has effects: take a port.',
+          },
+        ],
+      },
     ],
   };
 }

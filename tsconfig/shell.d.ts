@@ -1,6 +1,6 @@
 /**
- * The only globals that platform-independent ("shell") code may use besides the language itself:
- * cancellation, text encoding, URLs and microtasks.
+ * The only globals that platform-independent ("shell") code may use besides the language and
+ * `pure.d.ts`: cancellation, URLs and microtasks.
  *
  * Timers, wall time and I/O are left out on purpose: that code gets them through ports.
  * `AbortSignal.timeout` is left out because it is a timer.
@@ -45,32 +45,6 @@ interface AbortController {
 declare const AbortController: {
   readonly prototype: AbortController;
   new (): AbortController;
-};
-
-interface TextEncoder {
-  readonly encoding: string;
-  encode(input?: string): Uint8Array<ArrayBuffer>;
-  encodeInto(source: string, destination: Uint8Array): { read: number; written: number };
-}
-
-declare const TextEncoder: {
-  readonly prototype: TextEncoder;
-  new (): TextEncoder;
-};
-
-interface TextDecoder {
-  readonly encoding: string;
-  readonly fatal: boolean;
-  readonly ignoreBOM: boolean;
-  decode(input?: ArrayBuffer | ArrayBufferView, options?: { readonly stream?: boolean }): string;
-}
-
-declare const TextDecoder: {
-  readonly prototype: TextDecoder;
-  new (
-    label?: string,
-    options?: { readonly fatal?: boolean; readonly ignoreBOM?: boolean },
-  ): TextDecoder;
 };
 
 interface URLSearchParams {

@@ -32,6 +32,7 @@ test('simulated code that reads the present or draws from the process is found o
   const tries: (() => unknown)[] = [
     () => Date.now(),
     () => new Date(),
+    () => Temporal.Now.instant(),
     () => Math.random(),
     () => performance.now(),
     () => setTimeout(() => undefined, 1),

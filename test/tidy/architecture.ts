@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { parseImports, unreadable } from './imports.ts';
-import { folderOf, type Folder } from './layout.ts';
+import { deterministicModules, folderOf, type Folder } from './layout.ts';
 
 export interface SourceFile {
   readonly path: string;
@@ -37,6 +37,7 @@ function judge(question: Question): string | undefined {
   if (specifier.startsWith('.')) return judgeFile(question);
   if (home.codeClass === 'test') return undefined;
   if (specifier.startsWith('node:')) {
+    if (home.codeClass !== 'browser' && deterministicModules.includes(specifier)) return undefined;
     return home.codeClass === 'edge' ? undefined : `only edge code may import ${specifier}`;
   }
   const name = packageOf(specifier);

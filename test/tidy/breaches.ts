@@ -14,9 +14,9 @@ export const compilerBreaches: readonly Breach[] = [
     rule: 'TS2304',
   },
   {
-    path: 'manager/store/encodes.ts',
-    text: 'export const a: Uint8Array = new TextEncoder().encode();\n',
-    rule: 'TS2304',
+    path: 'manager/store/draws.ts',
+    text: "import { randomUUID } from 'node:crypto';\nexport const a: string = randomUUID();\n",
+    rule: 'TS2305',
   },
   {
     path: 'manager/raft/names-node.ts',
@@ -107,6 +107,7 @@ const lines = (count: number): string => '  b += 1;\n'.repeat(count);
 /** Code that the linter must reject in pure folders, although it compiles. */
 const pureBreaches: readonly Breach[] = [
   inPure('date', 'export const a: number = Date.now();\n', 'no-restricted-globals'),
+  inPure('now', 'export const a: unknown = Temporal.Now.instant();\n', 'no-restricted-globals'),
   inPure('date-type', 'export type A = Date;\n', 'no-restricted-types'),
   inPure('random', 'export const a: number = Math.random();\n', 'no-restricted-properties'),
   inPure('intl', 'export const a: unknown = new Intl.Collator();\n', 'no-restricted-globals'),

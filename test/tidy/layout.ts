@@ -23,6 +23,13 @@ export interface Folder {
   readonly flat: boolean;
 }
 
+/** The modules of Node.js that pure and shell code may import. `tsconfig/pure.d.ts` names the functions. */
+export const deterministicModules: readonly string[] = [
+  'node:crypto',
+  'node:path/posix',
+  'node:zlib',
+];
+
 type Options = Partial<Pick<Folder, 'mayImportPortOf' | 'packages' | 'flat'>>;
 
 /** Every folder of a component may import its deadlines. */
@@ -356,6 +363,7 @@ export const layout: readonly Folder[] = [
   folder('browser', 'dashboard', ['common/pure', 'proto/http'], {
     packages: ['preact', '@preact/signals', 'uplot', '@xterm/xterm', '@xterm/addon-fit'],
   }),
+  folder('pure', 'tsconfig/pure.d.ts', []),
   folder('shell', 'tsconfig/shell.d.ts', []),
   folder('test', 'test', []),
   folder('test', '.', [], { flat: true, packages: ['vitest', 'oxlint'] }),

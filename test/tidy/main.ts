@@ -20,6 +20,7 @@ const projects = [
 
 for (const { codeClass, options, references } of projects) {
   const { include, exclude } = globsOf(codeClass);
+  if (codeClass === 'shell') include.push('tsconfig/pure.d.ts');
   const project = {
     extends: './base.json',
     compilerOptions: { ...options, tsBuildInfoFile: `../dist/${codeClass}.tsbuildinfo` },

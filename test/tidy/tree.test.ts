@@ -150,7 +150,8 @@ describe('configurations', () => {
     ['edge', 'tsconfig/edge.json'],
   ])('the compiler checks %s code, and all of it, in %s', (codeClass, project) => {
     const expected = sources.filter((path) => folderOf(path)?.codeClass === codeClass);
-    expect(projectFiles(project), 'run `npm run generate`').toEqual(expected);
+    if (codeClass === 'shell') expected.push('tsconfig/pure.d.ts');
+    expect(projectFiles(project), 'run `npm run generate`').toEqual(expected.toSorted());
   });
 });
 

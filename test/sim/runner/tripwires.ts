@@ -23,6 +23,7 @@ export function armTripwires(touched: (name: string) => void): () => void {
   };
   const restores = [
     replace(globalThis, 'Date', tripwireDate(ban('Date'))),
+    replace(Temporal, 'Now', new Proxy({}, { get: ban('Temporal.Now') })),
     replace(Math, 'random', ban('Math.random')),
     replace(performance, 'now', ban('performance.now')),
     replace(AbortSignal, 'timeout', ban('AbortSignal.timeout')),
