@@ -1,8 +1,9 @@
 // A service's spec in the terms of its Compose file.
 import { filesLabel } from '../../common/pure/labels.ts';
-import { nameChecksum } from '../../common/pure/name-checksum.ts';
+import { pathVolumeStem } from '../../common/pure/path-volumes.ts';
 import { parseTreeReferences } from '../../common/pure/tree-mounts.ts';
 import type { Mount, ServiceSpec } from '../../proto/http/docker-specs.ts';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import type { FieldChange } from '../../proto/http/service-changes.ts';
 
 /** Any other field may hold a password: a variable, a command, a label or a driver's option. */
@@ -25,9 +26,12 @@ export function mountsOf(
   { Labels, TaskTemplate: { ContainerSpec } }: ServiceSpec,
   paths: readonly string[],
 ): string[] {
+  const stack = Labels?.[stackNamespaceLabel] ?? '';
   const mounts = (ContainerSpec?.Mounts ?? []).map((mount) => {
-    const path = paths.find((one) => mount.Source?.endsWith(`-${nameChecksum(one)}`));
-    return mountText(mount, path);
+    const stem = mount.Source?.match(/^(.+)-[\da-f]{8}$/)?.[1];
+    const fitting = paths.filter((path) => pathVolumeStem(stack, path) === stem);
+    // Only the checksum tells `./a/b` from `./a-b`, and a browser has no CRC-32.
+    return mountText(mount, fitting.length === 1 ? fitting[0] : undefined);
   });
   try {
     const trees = parseTreeReferences(

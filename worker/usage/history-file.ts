@@ -1,5 +1,6 @@
+import { crc32 } from 'node:zlib';
+
 import type { Disk } from '../../common/ports/disk.ts';
-import { crc32 } from '../../common/pure/crc.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { replaceFile } from '../../common/run/replace-file.ts';
 import {

@@ -1,5 +1,6 @@
 import { volumeNameAt } from '../../../common/pure/image-volumes.ts';
 import { nameChecksum } from '../../../common/pure/name-checksum.ts';
+import { pathVolumeStem } from '../../../common/pure/path-volumes.ts';
 
 const maxNameLength = 63;
 
@@ -21,8 +22,7 @@ export function anonymousVolumeName(stack: string, service: string, target: stri
 
 /** The name of the volume that stands for a path of the project, such as `./data`, or in a preview for a fixed name. */
 export function pathVolumeName(stack: string, path: string): string {
-  const stem = path.replace(/^[./]+/, '').replace(/[^\w.-]/g, '-');
-  return `${stack}_${stem.slice(-60) || 'project'}-${nameChecksum(path)}`;
+  return `${pathVolumeStem(stack, path)}-${nameChecksum(path)}`;
 }
 
 /** Escapes a value for a field in which the cluster expands Go templates. */

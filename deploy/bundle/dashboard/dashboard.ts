@@ -29,6 +29,9 @@ export async function bundleDashboard(): Promise<DashboardBundle> {
     },
   });
   const chunks = output.filter((file) => file.type === 'chunk');
+  const builtin = chunks.flatMap(({ imports }) => imports).find((id) => id.startsWith('node:'));
+  if (builtin !== undefined)
+    throw new Error(`the dashboard imports ${builtin}, which a browser lacks`);
   const sheets = [terminalSheet, ...globSync('styles/*.css', { cwd: sources }).toSorted()];
   return {
     files: {

@@ -1,4 +1,6 @@
-import { crc16, crc32 } from '../../../common/pure/crc.ts';
+import { crc32 } from 'node:zlib';
+
+import { crc16 } from '../../../common/pure/crc16.ts';
 import { nonceBytes, tagBytes } from './cipher.ts';
 import { alignUp, readU64, viewOf, writeU64 } from './numbers.ts';
 

@@ -1,5 +1,6 @@
+import { crc32 } from 'node:zlib';
+
 import { invariant } from '../../../common/pure/invariant.ts';
-import { crc32 } from '../../../common/pure/crc.ts';
 import { keyIdBytes } from './cipher.ts';
 import { sectorBytes } from './frame.ts';
 import { readU64, viewOf, writeU64 } from './numbers.ts';

@@ -1,4 +1,5 @@
-import { crc32 } from '../../../common/pure/crc.ts';
+import { crc32 } from 'node:zlib';
+
 import { concatBytes, equalBytes, freeBytes } from '../../../common/pure/bytes.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { Disk, DiskFile } from '../../../common/ports/disk.ts';

@@ -1,9 +1,9 @@
 // Decides which of its images a node may remove to free disk space.
+import { crc32 } from 'node:zlib';
+
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import { crc32 } from '../../../common/pure/crc.ts';
 import { digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import { imageUseTest } from '../../../common/pure/image-use.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { ImageList, NamedImage } from '../../../proto/gen/images.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { imageOriginsClient } from '../../../proto/rpc/images.ts';
@@ -77,7 +77,7 @@ function spareTest(query: Query): (reference: string, image: NamedImage) => Prom
   return async (reference, image) => {
     // On another node, a tag without a digest may name another image.
     if (isReserved(image) || digestOf(reference) === '') return false;
-    const rank = (id: string): number => crc32(encodeUtf8(`${digestOf(reference)} ${id}`));
+    const rank = (id: string): number => crc32(`${digestOf(reference)} ${id}`);
     const runs = (task: TaskRow): boolean =>
       isLive(task) && isUp(task) && pinnedImage(view, task.revision.spec) === reference;
     const keeps = ({ id }: NodeRow): boolean =>

@@ -1,9 +1,9 @@
 // The record of what a tag has named, and what follows from it.
-import { crc32 } from '../../../common/pure/crc.ts';
+import { crc32 } from 'node:zlib';
+
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf, repositoryOf } from '../../../common/pure/image-reference.ts';
 import { dayMs } from '../../../common/pure/update-schedule.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import {
   newSeenImage,
   newStackTags,
@@ -164,7 +164,7 @@ export function isTried(view: StoreView, { stack }: TagGroup, digest: string): b
 /** Each tag has its own time of day. A lookup in the half day before it stands for that day's. */
 export function nextLookupMs({ tag, check }: TagGroup): number {
   if (check === undefined) return 0;
-  const offsetMs = crc32(encodeUtf8(tag)) % dayMs;
+  const offsetMs = crc32(tag) % dayMs;
   return Math.ceil((check.atMs + dayMs / 2 - offsetMs) / dayMs) * dayMs + offsetMs;
 }
 

@@ -1,4 +1,5 @@
-import { crc32 } from '../../../common/pure/crc.ts';
+import { crc32 } from 'node:zlib';
+
 import type { CommittedEntry, FromConsensus } from '../../../manager/consensus/port.ts';
 import type { Message, MessageType } from '../../../manager/raft/message.ts';
 import type { ConfState } from '../../../manager/raft/snapshot.ts';

@@ -22,11 +22,15 @@ test("mounts are named by the project's paths", () => {
     { Type: 'volume', Source, Target: '/db', VolumeOptions: { Subpath: 'db' } },
     { Type: 'tmpfs', Target: '/tmp' },
   ];
-  const shown = (files) =>
-    mountsOf({ TaskTemplate: { ContainerSpec: { Mounts, Labels: { 'shoal.files': files } } } }, [
-      './conf',
-      './data',
-    ]);
+  const shown = (files, paths = ['./conf', './data']) =>
+    mountsOf(
+      {
+        Labels: { 'com.docker.stack.namespace': 'shop' },
+        TaskTemplate: { ContainerSpec: { Mounts, Labels: { 'shoal.files': files } } },
+      },
+      paths,
+    );
+  expect(shown('', ['../data', './data'])).toContain(`${Source}/db at /db`);
   expect(shown('malformed')).toEqual(['./data/db at /db', 'tmpfs at /tmp']);
   expect(shown(`ro:${'a'.repeat(64)}:/etc/app`)).toContain('project files at /etc/app (read-only)');
 });

@@ -1,6 +1,7 @@
 // The layout of the node's nftables table. Its rules are the same on every node: all that varies is an element of a set or map, so a change
 // adds and deletes elements only.
-import { crc32 } from '../../../common/pure/crc.ts';
+import { crc32 } from 'node:zlib';
+
 import {
   dnsPort,
   peerPort,
@@ -11,7 +12,6 @@ import {
   tunnelTestPort,
   wireGuardPrefix,
 } from '../../../common/pure/data-plane.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { NftCollection } from './entries.ts';
 import { counterChains } from './nft-counters.ts';
 import { encryptionChains } from './nft-encryption.ts';
@@ -349,7 +349,7 @@ export const samplePickers: readonly string[] = [
 
 /** The comment of every rule. It changes with the layout, so the rules of another release are recognised and replaced. */
 export const layoutStamp: string = crc32(
-  encodeUtf8(JSON.stringify([nftCollections, nftChains, samplePickers.map(picker)])),
+  JSON.stringify([nftCollections, nftChains, samplePickers.map(picker)]),
 ).toString(16);
 
 /** Prefix of an empty chain whose name says which node owns the table. */

@@ -1,6 +1,6 @@
 // Shows what the journal remembers: after a restart, a torn end, a crash at any call, and a disk that fails.
+import { crc32 } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { crc32 } from '../../../../common/pure/crc.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import {

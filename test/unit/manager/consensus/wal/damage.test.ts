@@ -1,7 +1,7 @@
 // Shows that the Raft log detects all damage: every byte of a small log is flipped, every
 // truncation is tried, and a crash is injected at every disk call.
+import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { crc32 } from '../../../../../common/pure/crc.ts';
 import { isShoalError, ShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { testCipher, entriesFrom, entryAt, openLog } from '../../../../lib/manager/consensus.ts';

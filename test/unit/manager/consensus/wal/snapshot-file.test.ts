@@ -1,7 +1,7 @@
 // Shows that a snapshot file is read back exactly or refused: with any byte flipped, at any
 // truncation, and when it belongs to another snapshot.
+import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { crc32 } from '../../../../../common/pure/crc.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { NonceSource } from '../../../../../manager/consensus/wal/cipher.ts';
