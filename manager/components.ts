@@ -85,7 +85,6 @@ interface Lifecycle {
 /** What the background jobs have in common. */
 interface JobParts extends ManagerParts, LeaderWriterParts {
   readonly subscribe: Subscribe;
-  readonly sha256: (bytes: Uint8Array) => Uint8Array;
 }
 
 /** Creates the components of a manager and connects them. `Manager` starts and stops them. */
@@ -513,7 +512,6 @@ export class Components {
       channelTo: (id) => this.#calls.channelTo(asId(id)),
       proposer: this.proposer,
       subscribe: this.subscribe.bind(this),
-      sha256: (bytes) => this.#parts.signer.sha256(bytes),
       newSetId: this.newSetId,
     };
   }

@@ -1,6 +1,5 @@
 // Finds the file trees and pushed images of a state at the backup location, and brings them back.
 import { isShoalError } from '../../common/pure/errors.ts';
-import type { Sha256 } from '../../common/pure/hmac.ts';
 import type { BackupSnapshot, ResticRepository } from '../../proto/gen/backups.ts';
 import { fetchOn, platformOf, platformText } from '../controlapi/images/image-copies.ts';
 import { isReporting } from '../volumes/rules/copies.ts';
@@ -35,7 +34,6 @@ export interface StoredContent extends Content {
 
 export interface ContentLocation {
   readonly storage: BackupStorage;
-  readonly sha256: Sha256;
   /** The snapshots that count, oldest first. Empty if there is no repository. */
   readonly list: (repository: ResticRepository) => Promise<readonly BackupSnapshot[]>;
 }
@@ -43,12 +41,12 @@ export interface ContentLocation {
 /** Lists what a state needs, each with its snapshot. It only reads, and needs no running cluster. */
 export async function surveyContents(
   view: StoreView,
-  { storage, sha256, list }: ContentLocation,
+  { storage, list }: ContentLocation,
 ): Promise<readonly StoredContent[]> {
   const byKind = Map.groupBy(contentsInUse(view), ({ kind }) => kind);
   const surveys = [...byKind].map(async ([kind, contents]): Promise<readonly StoredContent[]> => {
     try {
-      const snapshots = await list(contentRepository(kind, storage, sha256));
+      const snapshots = await list(contentRepository(kind, storage));
       const newest = new Map(snapshots.map((snapshot) => [snapshot.fileName, snapshot]));
       return contents.map((one) => ({
         ...one,
@@ -80,7 +78,7 @@ export async function restoreContents(
   parts: ContentParts,
   signal: AbortSignal,
 ): Promise<readonly MissingContent[]> {
-  const { proposer, nodeId, sha256 } = parts;
+  const { proposer, nodeId } = parts;
   if (contentsInUse(proposer.view).every((one) => isBack(proposer.view, one))) return [];
   const list: ContentLocation['list'] = (repository) =>
     new NodeJobs(parts, { nodeId, nodeName: nodeId }, repository).run(
@@ -89,7 +87,7 @@ export async function restoreContents(
       repeatable,
     );
   const storage = requireStorage(proposer.view);
-  const waiting = (await surveyContents(proposer.view, { storage, sha256, list })).values();
+  const waiting = (await surveyContents(proposer.view, { storage, list })).values();
   const missing: MissingContent[] = [];
   const work = async (): Promise<void> => {
     for (const { snapshot, error: unlisted, ...content } of waiting) {

@@ -93,14 +93,12 @@ export async function surveyLocation(
 }
 
 async function listStates(reader: LocationReader): Promise<readonly BackupSnapshot[]> {
-  const all = await reader
-    .list(clusterRepository(reader.storage, reader.sha256))
-    .catch((error: unknown) => {
-      if (!isShoalError(error, 'permissionDenied')) throw error;
-      refuseInput(
-        'the password does not open the backups: give the master password of "shoal volume repository set"',
-      );
-    });
+  const all = await reader.list(clusterRepository(reader.storage)).catch((error: unknown) => {
+    if (!isShoalError(error, 'permissionDenied')) throw error;
+    refuseInput(
+      'the password does not open the backups: give the master password of "shoal volume repository set"',
+    );
+  });
   if (all === undefined)
     refuseInput(
       'the location has no backups of Shoal: give it as it was given to "shoal volume repository set"',
@@ -121,12 +119,12 @@ function namedState(all: readonly BackupSnapshot[], ref: string): BackupSnapshot
 }
 
 async function readState(
-  { storage, sha256, read, clock }: LocationReader,
+  { storage, read, clock }: LocationReader,
   { snapshot, all }: { readonly snapshot: BackupSnapshot; readonly all: readonly BackupSnapshot[] },
   signal: AbortSignal,
 ): Promise<StoredState> {
   try {
-    const backup = await read(clusterRepository(storage, sha256), snapshot);
+    const backup = await read(clusterRepository(storage), snapshot);
     const state = await loadBackupState(parseBackup(backup).snapshot, clock, signal);
     return { snapshot, backup, state };
   } catch (error) {
@@ -165,9 +163,7 @@ async function surveyVolumes(
   const work = async (): Promise<void> => {
     for (const [index, row] of waiting) {
       try {
-        const snapshots = await reader.list(
-          volumeRepository(reader.storage, row.id, reader.sha256),
-        );
+        const snapshots = await reader.list(volumeRepository(reader.storage, row.id));
         volumes[index] = chooseSnapshot(view, row, snapshots ?? []);
       } catch (error) {
         if (!isShoalError(error)) throw error;

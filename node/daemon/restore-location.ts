@@ -21,7 +21,6 @@ import {
   type Survey,
 } from '../../manager/backup/survey.ts';
 import { trustOf } from '../../manager/ca/issuing.ts';
-import { sha256 } from '../../manager/ca/signer/public-key.ts';
 import { checkedStorage } from '../../manager/controlapi/volumes/repository-spec.ts';
 import type { NodeRow } from '../../manager/store/rows.ts';
 import type { BackupStorage } from '../../manager/volumes/backup/repositories.ts';
@@ -134,7 +133,6 @@ export class RestoreLocation {
       new Restic(access, { cacheDirectory: `${paths.worker}/backup/cache` });
     return {
       storage,
-      sha256,
       clock,
       list: async (access) => {
         const all = await open(access).snapshots(signal);

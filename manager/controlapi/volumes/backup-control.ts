@@ -86,8 +86,7 @@ export class BackupControl implements VolumeBackupApi {
   constructor(parts: BackupControlParts, streams: StreamOpener & Pick<VolumeParts, 'channelTo'>) {
     this.#parts = parts;
     const { proposer, ca } = parts;
-    const sha256 = (bytes: Uint8Array): Uint8Array => ca.signer.sha256(bytes);
-    this.#jobParts = { proposer, streams, sha256, clock: ca.clock };
+    this.#jobParts = { proposer, streams, clock: ca.clock };
     this.#restores = new RestoreStarter({
       ...parts,
       channelTo: (nodeId) => streams.channelTo(nodeId),
@@ -294,7 +293,7 @@ export class BackupControl implements VolumeBackupApi {
     signal: AbortSignal,
   ): Promise<boolean> {
     const node = jobNodeOf(findNode(this.#view, this.#ownNodeId));
-    const jobs = new NodeJobs(this.#jobParts, node, clusterRepository(spec, this.#jobParts.sha256));
+    const jobs = new NodeJobs(this.#jobParts, node, clusterRepository(spec));
     try {
       return await this.#query(jobs, (client, inner) => client.check({ create }, inner), signal);
     } catch (error) {

@@ -103,7 +103,6 @@ export class CheckControl implements BackupCheckApi {
       proposer,
       streams: this.#streams,
       clock: ca.clock,
-      sha256: (bytes) => ca.signer.sha256(bytes),
       write: async (compute, signal) => {
         // The backups of a removed volume can be verified, and there is no row for the result.
         if (compute(this.#view) === undefined) return;

@@ -1,5 +1,6 @@
+import { createHmac } from 'node:crypto';
+
 import { encodeBase64 } from '../../../common/pure/base64.ts';
-import { hmac, type Sha256 } from '../../../common/pure/hmac.ts';
 import { encodeUtf8, utf8Length } from '../../../common/pure/utf8.ts';
 import type { NotifierSpec, QueuedNotification } from '../../../proto/gen/objects.ts';
 import type { Notification, NotificationData } from '../../../proto/http/notifiers.ts';
@@ -20,7 +21,7 @@ const markdownHooks = /\/webhooks\/[^/]+\/[^/]+\/slack\b|[^/]\/hooks\/\w{26}\b/;
 export function webhookRequest(
   { type, url, signingKey }: NotifierSpec,
   { id, json }: Pick<QueuedNotification, 'id' | 'json'>,
-  { wallMs, sha256 }: { readonly wallMs: number; readonly sha256: Sha256 },
+  wallMs: number,
 ): WebhookRequest {
   if (type === 'heartbeat') return { method: 'GET', url, headers: {}, body: '' };
   const post = (body: string, headers: WebhookRequest['headers'] = {}): WebhookRequest => ({
@@ -44,10 +45,12 @@ export function webhookRequest(
     return post(body, { 'content-type': 'text/plain; charset=utf-8', ...headers });
   }
   const seconds = String(Math.floor(wallMs / 1000));
-  const signature = hmac(signingKey, encodeUtf8(`${id}.${seconds}.${json}`), sha256);
+  const signature = createHmac('sha256', signingKey)
+    .update(`${id}.${seconds}.${json}`)
+    .digest('base64');
   return post(json, {
     'webhook-timestamp': seconds,
-    'webhook-signature': `v1,${encodeBase64(signature)}`,
+    'webhook-signature': `v1,${signature}`,
   });
 }
 

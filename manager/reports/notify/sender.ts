@@ -1,5 +1,4 @@
 import { backoffMs } from '../../../common/pure/backoff.ts';
-import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { withoutOutput } from '../../../common/pure/private-text.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
@@ -32,9 +31,7 @@ const refusals: ReadonlySet<number> = new Set([400, 413, 422]);
 
 const healthy = { error: '', failingSinceMs: 0 };
 
-export interface SenderParts extends LeaderWriterParts, Transports {
-  readonly sha256: Sha256;
-}
+export interface SenderParts extends LeaderWriterParts, Transports {}
 
 /** Delivers the messages of one notifier in order, or calls its heartbeat URL, during one leader term. */
 export class Sender {
@@ -150,7 +147,7 @@ export class Sender {
     message: Pick<QueuedNotification, 'id' | 'json'>,
     signal: AbortSignal,
   ): Promise<Outcome | undefined> {
-    const { clock, sendWebhook, sendMail, sha256 } = this.#parts;
+    const { clock, sendWebhook, sendMail } = this.#parts;
     const spec = (await hasQuorum(this.#parts, signal)) ? this.#row?.spec : undefined;
     if (spec === undefined) return undefined;
     // This also covers the messages that an older leader has queued.
@@ -159,7 +156,7 @@ export class Sender {
     const result = await withDeadline({ clock, durationMs, signal }, async (inner) => {
       const sent = await (spec.type === 'email'
         ? sendMail(mailOf(spec, shown), inner)
-        : sendWebhook(webhookRequest(spec, shown, { wallMs: clock.wallMs(), sha256 }), inner));
+        : sendWebhook(webhookRequest(spec, shown, clock.wallMs()), inner));
       const isLate = inner.aborted && 'error' in sent && sent.error !== '';
       if ('explainsTimeout' in sent) return sent;
       return isLate ? { error: `no response came within ${durationMs / 1000} s` } : sent;

@@ -32,7 +32,7 @@ export async function backUpCluster(
 ): Promise<Taken> {
   const { view } = parts.proposer;
   const own = { nodeId: parts.nodeId, nodeName: parts.nodeId };
-  const jobs = new NodeJobs(parts, own, clusterRepository(requireStorage(view), parts.sha256));
+  const jobs = new NodeJobs(parts, own, clusterRepository(requireStorage(view)));
   const mark = stateMark(view);
   const state = await parts.takeBackup(signal);
   const contents = contentsInUse(view);

@@ -1,7 +1,6 @@
 // Each file tree and pushed image is one snapshot of one file, which is named after its hash.
 import { imageFileName } from '../../../common/ports/backup-stream.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import type { Sha256 } from '../../../common/pure/hmac.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { errorOf } from '../../../common/run/failures.ts';
 import { newStoreFileJob, type ResticRepository } from '../../../proto/gen/backups.ts';
@@ -29,12 +28,8 @@ export interface ContentParts extends NodeJobParts {
   readonly trees: TreeCopies | undefined;
 }
 
-export function contentRepository(
-  kind: Content['kind'],
-  storage: BackupStorage,
-  sha256: Sha256,
-): ResticRepository {
-  return (kind === 'tree' ? treesRepository : imagesRepository)(storage, sha256);
+export function contentRepository(kind: Content['kind'], storage: BackupStorage): ResticRepository {
+  return (kind === 'tree' ? treesRepository : imagesRepository)(storage);
 }
 
 export function contentFileName({ kind, id }: Content): string {
@@ -48,7 +43,7 @@ export function contentJobs(
   node: JobNode = { nodeId: parts.nodeId, nodeName: parts.nodeId },
 ): NodeJobs {
   const storage = requireStorage(parts.proposer.view);
-  return new NodeJobs(parts, node, contentRepository(kind, storage, parts.sha256));
+  return new NodeJobs(parts, node, contentRepository(kind, storage));
 }
 
 export function requireTrees({ trees }: ContentParts): TreeCopies {

@@ -3,7 +3,6 @@ import type { Log } from '../../../common/ports/log.ts';
 import type { ByteStream, StreamOpener, StreamTarget } from '../../../common/ports/streams.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
-import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { Semaphore } from '../../../common/run/semaphore.ts';
 import {
@@ -57,7 +56,6 @@ interface LocationGuardParts extends LeaderWriterParts {
   /** This manager's node. */
   readonly nodeId: string;
   readonly streams: StreamOpener;
-  readonly sha256: Sha256;
   readonly log: Log;
 }
 
@@ -204,8 +202,8 @@ export class LocationGuard implements StreamOpener {
   }
 
   #client(storage: BackupRepositorySpec, nodeId: string): NodeBackupClient {
-    const { streams, sha256, proposer } = this.#parts;
-    const repository = withCommonFormat(proposer.view, ownerRepository(storage, sha256));
+    const { streams, proposer } = this.#parts;
+    const repository = withCommonFormat(proposer.view, ownerRepository(storage));
     return new NodeBackupClient(streams, nodeId, repository);
   }
 }

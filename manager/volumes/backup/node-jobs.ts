@@ -2,7 +2,6 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
-import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
 import { type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
@@ -19,7 +18,6 @@ import { naming, runStep, type StepPolicy } from '../../leader/node-step.ts';
 export interface NodeJobParts {
   readonly proposer: Pick<ProposerPort, 'view'>;
   readonly streams: StreamOpener;
-  readonly sha256: Sha256;
   readonly clock: Clock;
 }
 
@@ -42,13 +40,13 @@ export function jobNodeOf(node: NodeRow): JobNode {
 
 /** Runs restic jobs on one node and one repository. Its errors name the node. */
 export class NodeJobs {
-  readonly #parts: Omit<NodeJobParts, 'sha256'>;
+  readonly #parts: NodeJobParts;
   readonly #node: JobNode;
   readonly #client: NodeBackupClient;
 
   /** Imports and exports need no `repository`. */
   constructor(
-    parts: Omit<NodeJobParts, 'sha256'>,
+    parts: NodeJobParts,
     node: JobNode,
     repository: ResticRepository = newResticRepository(),
   ) {
@@ -64,7 +62,7 @@ export class NodeJobs {
   /** The jobs of a volume's repository. @throws ShoalError `failedPrecondition` if the cluster has none */
   static ofVolume(parts: NodeJobParts, node: JobNode, name: string): NodeJobs {
     const storage = requireStorage(parts.proposer.view);
-    return new NodeJobs(parts, node, volumeRepository(storage, name, parts.sha256));
+    return new NodeJobs(parts, node, volumeRepository(storage, name));
   }
 
   /** Runs the job as one step, which by default is repeated only after a lost connection. */

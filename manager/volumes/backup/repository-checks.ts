@@ -1,7 +1,7 @@
-import { encodeBase64 } from '../../../common/pure/base64.ts';
+import { hash } from 'node:crypto';
+
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import {
   newInspection,
   type Inspection,
@@ -167,17 +167,15 @@ export class RepositoryChecks {
   }
 
   #access(kind: RepositoryKind): ResticRepository {
-    const [storage, { sha256 }] = [requireStorage(this.#view), this.#parts];
-    return kind === 'volume'
-      ? volumeRepository(storage, this.target, sha256)
-      : ofCluster[kind](storage, sha256);
+    const storage = requireStorage(this.#view);
+    return kind === 'volume' ? volumeRepository(storage, this.target) : ofCluster[kind](storage);
   }
 
   /** See `CheckedRepository.place`. */
   #place(kind: RepositoryKind): string {
     const { location, password } = this.#access(kind);
     const text = [location, password, location.startsWith('/') ? this.node.id : ''].join('\n');
-    return encodeBase64(this.#parts.sha256(encodeUtf8(text)).subarray(0, 9));
+    return hash('sha256', text, 'base64').slice(0, 12);
   }
 
   async #inspect(

@@ -162,7 +162,6 @@ export class BackupsRig extends HomesRig {
       proposer,
       clock,
       streams,
-      sha256,
       calendar: systemCalendar,
       nodeId: 'n1',
       takeBackup: async () => new Uint8Array(1),

@@ -38,7 +38,6 @@ export class ContentsRig {
     nodeId: 'leader',
     proposer: this.store,
     streams: { openStream: async (target) => this.#open(target) },
-    sha256: (bytes) => hash('sha256', bytes, 'buffer'),
     clock: this.clock,
     log: new KeptLog(),
     takeBackup: async () => Uint8Array.of(1),

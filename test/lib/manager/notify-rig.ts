@@ -2,7 +2,6 @@ import { onTestFinished } from 'vitest';
 
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
-import { sha256 } from '../../../manager/ca/signer/public-key.ts';
 import { NotifierControl } from '../../../manager/controlapi/cluster/notifier-control.ts';
 import { Notifications } from '../../../manager/reports/notify/notifications.ts';
 import { notifierFindings } from '../../../manager/reports/problems/notifiers.ts';
@@ -139,7 +138,6 @@ export class NotifyRig {
         const result = await send(mail, signal);
         return result.status === 200 ? { error: '' } : (result.status ?? result);
       },
-      sha256,
       log: new KeptLog(),
     };
     const stop = new AbortController();

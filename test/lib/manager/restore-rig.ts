@@ -8,7 +8,6 @@ import { beginRestore } from '../../../manager/backup/restore-record.ts';
 import { takeOver } from '../../../manager/backup/restore.ts';
 import { chooseState, surveyLocation } from '../../../manager/backup/survey.ts';
 import { takeBackup } from '../../../manager/backup/take.ts';
-import { sha256 } from '../../../manager/ca/signer/public-key.ts';
 import { seriesOf } from '../../../manager/store/tables/volumes.ts';
 import {
   activeOperation,
@@ -180,7 +179,6 @@ export class RestoreRig extends ReleasesRig {
       subscribe,
       newSetId,
       clock,
-      sha256,
       streams: { openStream: async (target, inner) => this.#load(target, inner) },
       restoreContents: async () => this.missing,
     };
@@ -247,7 +245,7 @@ export class RestoreRig extends ReleasesRig {
       if (found instanceof Error) throw found;
       return found;
     };
-    const reader = { storage, sha256, clock: this.#time, list, read: async (_, one) => one.bytes };
+    const reader = { storage, clock: this.#time, list, read: async (_, one) => one.bytes };
     const defaults = {
       nodes: 1,
       rehearse: false,

@@ -67,7 +67,7 @@ class Location {
     }
     const proposer = new StoreProposer(store);
     const parts = { proposer, newSetId: proposer.newSetId, nodeId: 'n1' };
-    const guard = new LocationGuard({ ...parts, clock, sha256, streams: this, log: new KeptLog() });
+    const guard = new LocationGuard({ ...parts, clock, streams: this, log: new KeptLog() });
     const ca = { ...noCa, signer: { ...noCa.signer, sha256 }, clock };
     const api = new ControlApi({
       ...new ControlRig().parts,
