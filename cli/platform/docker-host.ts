@@ -181,7 +181,7 @@ function logins(directory: string): string {
     return [serveraddress, { username, password: rest.join(':'), serveraddress }] as const;
   });
   const json = JSON.stringify(Object.fromEntries(all.filter(([, { username }]) => username)));
-  return Buffer.from(json).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
+  return Buffer.from(json).toBase64({ alphabet: 'base64url' });
 }
 
 async function hashFile(path: string): Promise<string> {

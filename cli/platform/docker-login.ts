@@ -33,7 +33,7 @@ export async function dockerLogin(
       : await fromHelper({ helper, env }, serveraddress, signal);
   if (!found.password && !found.identitytoken) return undefined;
   const json = JSON.stringify({ ...found, serveraddress });
-  return Buffer.from(json).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
+  return Buffer.from(json).toBase64({ alphabet: 'base64url' });
 }
 
 function fromFile(entry: unknown): Credentials {

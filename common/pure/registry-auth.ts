@@ -1,4 +1,4 @@
-import { decodeBase64, encodeBase64 } from './base64.ts';
+import { decodeBase64 } from './base64.ts';
 import { registryOf } from './image-reference.ts';
 import { encodeUtf8, readUtf8 } from './utf8.ts';
 
@@ -23,7 +23,7 @@ export function loginRegistryOf(image: string): string {
 export function encodeRegistryAuth(registry: string, username: string, password: string): string {
   const serveraddress = registry === 'docker.io' ? 'https://index.docker.io/v1/' : registry;
   const json = JSON.stringify({ username, password, serveraddress });
-  return encodeBase64(encodeUtf8(json)).replaceAll('+', '-').replaceAll('/', '_');
+  return encodeUtf8(json).toBase64({ alphabet: 'base64url' });
 }
 
 /** False for an empty `X-Registry-Auth`, and for the one without credentials that a client sends when it is not logged in. */

@@ -1,4 +1,4 @@
-import { decodeBase64, encodeBase64 } from './base64.ts';
+import { decodeBase64 } from './base64.ts';
 
 const prefix = 'SWMKEY-1-';
 
@@ -6,7 +6,7 @@ export const unlockKeyBytes = 32;
 
 /** Formats random bytes as swarm mode does: the prefix, then base64 without padding. */
 export function formatUnlockKey(bytes: Uint8Array): string {
-  return prefix + encodeBase64(bytes).replaceAll('=', '');
+  return prefix + bytes.toBase64({ omitPadding: true });
 }
 
 /** Returns the key in `text` without surrounding whitespace, or undefined if `text` is not an unlock key. */

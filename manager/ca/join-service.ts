@@ -1,7 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { PeerIdentity } from '../../common/ports/identity.ts';
-import { encodeBase64 } from '../../common/pure/base64.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { NodeId, SetId } from '../../common/pure/ids.ts';
@@ -104,7 +103,7 @@ export class JoinService {
     checkReach(host, peer.host);
     refuseOriginalAddress(clusterRestore(this.#view)?.originalAddresses, [host, peer.host]);
     const managerAddress = role === NodeRole.manager ? hostPort(host, checkPort(request.port)) : '';
-    const key = encodeBase64(this.#parts.signer.sha256(request.publicKey));
+    const key = this.#parts.signer.sha256(request.publicKey).toBase64();
     const row = await this.#admit({ request, role, host, managerAddress, key }, signal);
     const response = await this.#sign(row, request);
     // A join does not prove possession of the key, and a manager's public key is in its
@@ -241,7 +240,7 @@ export class JoinService {
   #requireJoinKey(nodeId: NodeId, key: string): NodeRow {
     const row = this.#requireNode(nodeId);
     const reported = row.status.description?.certificate;
-    if (reported === undefined || encodeBase64(reported.keySha256) === key) return row;
+    if (reported === undefined || reported.keySha256.toBase64() === key) return row;
     throw new ShoalError('unauthenticated', 'the node that joined with this key has replaced it');
   }
 

@@ -1,4 +1,3 @@
-import { encodeBase64 } from '../../common/pure/base64.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
 import { refused, ShoalError } from '../../common/pure/errors.ts';
 import { renewExpiredLabel } from '../../common/pure/labels.ts';
@@ -59,9 +58,7 @@ export function judgeReissue(view: StoreView, asked: ReissueCase): NodeRow | Sho
 function isKeyOf(view: StoreView, row: NodeRow, { certificate, keySha256 }: ReissueCase): boolean {
   const reported = row.status.description?.certificate;
   if (reported === undefined)
-    return (
-      certificate.isTrusted || view.claimOwner(nodeKeySpace, encodeBase64(keySha256)) === row.id
-    );
+    return certificate.isTrusted || view.claimOwner(nodeKeySpace, keySha256.toBase64()) === row.id;
   if (equalBytes(reported.keySha256, keySha256)) return true;
   return certificate.isTrusted && certificate.notBeforeMs > reported.notBeforeMs;
 }

@@ -1,5 +1,4 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { encodeBase64 } from '../../common/pure/base64.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { AcmeSettings } from '../../proto/gen/specs.ts';
@@ -160,7 +159,7 @@ export class AcmeClient {
 }
 
 export function base64Url(bytes: Uint8Array): string {
-  return encodeBase64(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  return bytes.toBase64({ alphabet: 'base64url', omitPadding: true });
 }
 
 function encodeJson(value: object): string {

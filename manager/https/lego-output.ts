@@ -1,4 +1,3 @@
-import { encodeBase64 } from '../../common/pure/base64.ts';
 import { tryParseJson } from '../../common/pure/json.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import type { DnsProvider } from '../../proto/gen/objects.ts';
@@ -60,6 +59,6 @@ function formsOf(value: string): string[] {
       part,
       encodeURIComponent(part),
       JSON.stringify(part).slice(1, -1),
-      encodeBase64(encodeUtf8(part)),
+      encodeUtf8(part).toBase64(),
     ]);
 }

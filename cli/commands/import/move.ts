@@ -1,5 +1,4 @@
 // Carries out an import. Every step can be repeated, so an interrupted run continues from the start.
-import { encodeBase64 } from '../../../common/pure/base64.ts';
 import type { DataObject } from '../../../proto/http/docker-objects.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
@@ -30,7 +29,7 @@ export async function createObjects(
   await readSecrets(
     run,
     objects.secrets,
-    (secret, value) => post('/secrets/create', { ...copyOf(secret), Data: encodeBase64(value) }),
+    (secret, value) => post('/secrets/create', { ...copyOf(secret), Data: value.toBase64() }),
     signal,
   );
   for (const config of objects.configs) await post('/configs/create', copyOf(config));

@@ -1,5 +1,5 @@
 // The record of an import is a config of the swarm, so any manager can continue or undo the import.
-import { decodeBase64, encodeBase64 } from '../../../common/pure/base64.ts';
+import { decodeBase64 } from '../../../common/pure/base64.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { DataObject } from '../../../proto/http/docker-objects.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
@@ -70,7 +70,7 @@ export async function saveRecord(
   const body = {
     Name: `shoal-import-${move.services[0]?.id}`,
     Labels: { [stateLabel]: 'moving' },
-    Data: encodeBase64(encodeUtf8(JSON.stringify(move))),
+    Data: encodeUtf8(JSON.stringify(move)).toBase64(),
   };
   const created = await swarm.call({ method: 'POST', path: '/configs/create', body }, signal);
   return { ...move, configId: (created as DataObject).ID, state: 'moving' };

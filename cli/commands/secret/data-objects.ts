@@ -1,5 +1,4 @@
 /** The verbs of `shoal secret` and `shoal config`, which differ only in their `DataKind`. */
-import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { DataKind } from './render/data-kinds.ts';
 import { renderDataList, renderDataObject, sortDataObjects } from './render/data-objects.ts';
@@ -30,7 +29,7 @@ export async function runDataCreate(
   signal: AbortSignal,
 ): Promise<void> {
   const Labels = parsePairs('--label', args.flags.label ?? []);
-  const Data = encodeBase64(await readData(context, args, signal));
+  const Data = (await readData(context, args, signal)).toBase64();
   const { templateDriver } = args.flags;
   const Templating = templateDriver === undefined ? undefined : { Name: templateDriver };
   const body = { Name: args.name, Labels, Data, Templating };

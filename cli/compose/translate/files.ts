@@ -1,4 +1,3 @@
-import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
 import { readUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { JsonRecord } from '../../../common/pure/json.ts';
@@ -18,7 +17,7 @@ export function translateFile(file: ComposeFile, facts: ProjectFacts, place: Pla
   if ('driver' in file) place.at('driver').refused('drivers of secrets are not supported');
   return {
     Name: file.name,
-    Data: encodeBase64(contentOf(file, facts, place)),
+    Data: contentOf(file, facts, place).toBase64(),
     ...(file.labels && { Labels: file.labels }),
     ...(file.template_driver !== undefined && { Templating: file.template_driver }),
   };

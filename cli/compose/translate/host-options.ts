@@ -1,4 +1,3 @@
-import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { ComposeLabel, HostOptionLabel } from '../../../common/pure/labels.ts';
 import type { JsonRecord } from '../../../common/pure/json.ts';
 import type { ComposeDeviceRequest, ComposeResources } from '../model.ts';
@@ -66,7 +65,7 @@ export function translatePrivileges({ service, place, facts }: ServiceScope): Js
     else if (name === 'seccomp') {
       const profile = facts.readFile(value);
       if (profile instanceof Uint8Array)
-        privileges['Seccomp'] = { Mode: 'custom', Profile: encodeBase64(profile) };
+        privileges['Seccomp'] = { Mode: 'custom', Profile: profile.toBase64() };
       else here.refused(profile.error);
     } else if (name === 'apparmor' && ['unconfined', 'docker-default'].includes(value))
       privileges['AppArmor'] = { Mode: value === 'unconfined' ? 'disabled' : 'default' };

@@ -73,7 +73,7 @@ function pushPass(
   signal: AbortSignal,
 ): ExportPass {
   const { send, listener, path, imageId } = parts;
-  const login = btoa(JSON.stringify(listener.login)).replaceAll('+', '-').replaceAll('/', '_');
+  const login = Buffer.from(JSON.stringify(listener.login)).toBase64({ alphabet: 'base64url' });
   return async (visitor) => {
     const failed = new AbortController();
     const push: Push = { imageId, visitor, manifests: [], taken: new Set(), failed };

@@ -1,6 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { NotifierApi } from '../../../proto/ports/notifier-api.ts';
-import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import {
@@ -71,7 +70,7 @@ export class NotifierControl implements NotifierApi {
         needsFreshView: true,
       };
     });
-    const SigningSecret = type === 'json' ? `whsec_${encodeBase64(signingKey)}` : undefined;
+    const SigningSecret = type === 'json' ? `whsec_${signingKey.toBase64()}` : undefined;
     const IsLimited = spec.events.length + spec.stacks.length > 0 || undefined;
     return { Name: id, SigningSecret, IsLimited };
   }

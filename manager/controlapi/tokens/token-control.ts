@@ -1,5 +1,4 @@
 import { apiCommonName } from '../../../common/pure/api-roles.ts';
-import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
@@ -122,8 +121,8 @@ export class TokenControl implements TokenApi {
   }
 
   #newBearer(): NewCredential {
-    const text = encodeBase64(this.#parts.ca.entropy.bytes(secretBytes));
-    const secret = secretPrefix + text.replaceAll('+', '-').replaceAll('/', '_');
+    const text = this.#parts.ca.entropy.bytes(secretBytes).toBase64({ alphabet: 'base64url' });
+    const secret = secretPrefix + text;
     return [{ kind: 'bearer', secret }, { secret }];
   }
 
@@ -142,6 +141,6 @@ export class TokenControl implements TokenApi {
 
   #digest(credential: Credential): string {
     const bytes = credential.kind === 'bearer' ? encodeUtf8(credential.secret) : credential.der;
-    return encodeBase64(this.#parts.ca.signer.sha256(bytes));
+    return this.#parts.ca.signer.sha256(bytes).toBase64();
   }
 }

@@ -5,7 +5,6 @@ import type {
   Download,
   SnapshotPath,
 } from '../../../proto/ports/volume-backup-api.ts';
-import { encodeBase64 } from '../../../common/pure/base64.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -121,7 +120,7 @@ export class BackupControl implements VolumeBackupApi {
     const refused = refusal?.();
     if (refused !== undefined) throw refused;
     const row = backupRepository(this.#view);
-    const generated = encodeBase64(ca.entropy.bytes(passwordBytes)).replaceAll(/[+/]/g, 'x');
+    const generated = ca.entropy.bytes(passwordBytes).toBase64().replaceAll(/[+/]/g, 'x');
     const given = { stored: row?.spec, generated, calendar, nowMs: this.#nowMs };
     const wanted = repositorySpec(request, { ...given, level: this.#view.level });
     const isGenerated = row === undefined && request.Password === undefined;

@@ -1,6 +1,5 @@
 import { createHmac } from 'node:crypto';
 
-import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { encodeUtf8, utf8Length } from '../../../common/pure/utf8.ts';
 import type { NotifierSpec, QueuedNotification } from '../../../proto/gen/objects.ts';
 import type { Notification, NotificationData } from '../../../proto/http/notifiers.ts';
@@ -72,7 +71,7 @@ function titleOf({ Cluster, Notifier, Title, Headline = Title }: NotificationDat
 
 /** An HTTP header takes only ASCII. ntfy decodes the encoded words of RFC 2047. */
 function headerText(text: string): string {
-  return /[^ -~]|=\?/.test(text) ? `=?UTF-8?B?${encodeBase64(encodeUtf8(text))}?=` : text;
+  return /[^ -~]|=\?/.test(text) ? `=?UTF-8?B?${encodeUtf8(text).toBase64()}?=` : text;
 }
 
 function linesOf(

@@ -1,4 +1,3 @@
-import { encodeBase64 } from '../../../common/pure/base64.ts';
 import type { NodeDescription } from '../../../proto/gen/objects.ts';
 import { newNodeSpec, type NodeSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
@@ -77,8 +76,8 @@ interface TlsFacts {
 export function writeTlsInfo(tls: TlsFacts): SparseFields<Docker.TlsInfo> {
   return {
     TrustRoot: omit.text(tls.trustRootPem),
-    CertIssuerSubject: omit.text(encodeBase64(tls.issuerSubject)),
-    CertIssuerPublicKey: omit.text(encodeBase64(tls.issuerPublicKey)),
+    CertIssuerSubject: omit.text(tls.issuerSubject.toBase64()),
+    CertIssuerPublicKey: omit.text(tls.issuerPublicKey.toBase64()),
   };
 }
 

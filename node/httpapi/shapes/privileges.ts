@@ -1,4 +1,4 @@
-import { decodeBase64, encodeBase64 } from '../../../common/pure/base64.ts';
+import { decodeBase64 } from '../../../common/pure/base64.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { decodeUtf8 } from '../../../common/pure/utf8.ts';
 import { encodePrivileges, newPrivileges, type Privileges } from '../../../proto/gen/specs.ts';
@@ -38,7 +38,7 @@ export function writePrivileges(privileges: Privileges | undefined): JsonRecord 
     Seccomp:
       seccompMode === ''
         ? undefined
-        : { Mode: seccompMode, Profile: omit.text(encodeBase64(seccompProfile)) },
+        : { Mode: seccompMode, Profile: omit.text(seccompProfile.toBase64()) },
     AppArmor: apparmorMode === '' ? undefined : { Mode: apparmorMode },
     NoNewPrivileges: privileges.noNewPrivileges,
   };

@@ -1,5 +1,5 @@
 import type { SecretInput, SecretView } from '../../../proto/ports/secret-api.ts';
-import { decodeBase64, encodeBase64 } from '../../../common/pure/base64.ts';
+import { decodeBase64 } from '../../../common/pure/base64.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { newSecretSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
@@ -37,7 +37,7 @@ export function writeSecret({ meta, spec, data }: SecretView): SparseFields<Dock
     Spec: {
       Name: spec.name,
       Labels: textRecord(spec.labels),
-      Data: data && encodeBase64(data),
+      Data: data?.toBase64(),
       Templating: spec.templating === '' ? undefined : { Name: spec.templating },
     },
   };

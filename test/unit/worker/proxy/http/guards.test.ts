@@ -1,6 +1,5 @@
 // The guards of a route and the limits of a client, over HTTP/1.1 on a virtual network.
 import { describe, expect, it } from 'vitest';
-import { encodeBase64 } from '../../../../../common/pure/base64.ts';
 import { encodeUtf8 } from '../../../../../common/pure/utf8.ts';
 import { newProxyCertificates, newProxyChallenge } from '../../../../../proto/gen/node.ts';
 import { newRouteGuards, UnnamedTls } from '../../../../../proto/gen/specs.ts';
@@ -18,7 +17,7 @@ const userLists = [{ secretId: 'id', users: [{ name: 'ann', password: 'right' }]
 const upgrade = ['Connection: Upgrade', 'Upgrade: websocket'];
 const switched = `HTTP/1.1 101 Switching\r\n${upgrade.join('\r\n')}\r\n\r\n`;
 const from = (address) => head('GET /', `X-Forwarded-For: ${address}`);
-const basic = (text) => `Authorization: Basic ${encodeBase64(encodeUtf8(text))}`;
+const basic = (text) => `Authorization: Basic ${encodeUtf8(text).toBase64()}`;
 const announce = (address) => `PROXY TCP4 ${address} 192.168.0.1 5000 80\r\n`;
 
 async function guarded(guards?, settings = {}, fields = {}) {
