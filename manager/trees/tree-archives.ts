@@ -1,6 +1,6 @@
 import type { Disk, DiskFile } from '../../common/ports/disk.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
-import { concatBytes, hexOf } from '../../common/pure/bytes.ts';
+import { concatBytes } from '../../common/pure/bytes.ts';
 import { invalid, isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { maxTreeBytes } from '../../common/pure/file-tree.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
@@ -68,7 +68,7 @@ export class TreeArchives {
   chunkId(chunk: Uint8Array): string {
     const digest = this.#place.cipher.digest();
     digest.update(chunk);
-    return chunkId(chunk, hexOf(digest.finish()));
+    return chunkId(chunk, digest.finish().toHex());
   }
 
   /** Lists the hashes, and the names of the files that a crash has left. Also frees the memory of `load`. */
@@ -94,7 +94,7 @@ export class TreeArchives {
   /** Stores an archive, or the patch that builds it, atomically and durably. @throws ShoalError `invalidArgument` if it has another hash */
   async write(hash: string, pieces: Pieces, patch?: Uint8Array): Promise<void> {
     const { disk, directory, entropy } = this.#place;
-    const name = `${hash}.${hexOf(entropy.bytes(8))}`;
+    const name = `${hash}.${entropy.bytes(8).toHex()}`;
     this.#writing.add(name);
     try {
       if (!(await disk.exists(directory))) {
@@ -172,7 +172,7 @@ export class TreeArchives {
       await file.write(index * recordBytes, concatBytes([nonce, sealed]));
       index += 1;
     }
-    const found = hexOf(digest.finish());
+    const found = digest.finish().toHex();
     if (found !== hash) throw invalid(`the file tree has the hash ${found}, not ${hash}`);
   }
 

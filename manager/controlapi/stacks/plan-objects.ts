@@ -1,6 +1,6 @@
 // The networks, secrets, configs and external volumes of a plan.
 import type { Project } from '../../../proto/ports/stack-api.ts';
-import { concatBytes, equalBytes, hexOf } from '../../../common/pure/bytes.ts';
+import { concatBytes, equalBytes } from '../../../common/pure/bytes.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
@@ -140,11 +140,11 @@ export function planFile(
 /** Without the key, a name does not even confirm a guess of the content. The hashed text has a fixed length, so it cannot be extended. */
 function keyedHash({ key, sha256 }: Naming, parts: readonly Uint8Array[]): string {
   const digest = sha256(concatBytes([key, ...parts.map((part) => sha256(part))]));
-  return hexOf(digest.subarray(0, hashBytes));
+  return digest.subarray(0, hashBytes).toHex();
 }
 
 export function hashOfText({ sha256 }: Pick<Naming, 'sha256'>, text: string): string {
-  return hexOf(sha256(encodeUtf8(text)).subarray(0, hashBytes));
+  return sha256(encodeUtf8(text)).subarray(0, hashBytes).toHex();
 }
 
 /** Asks about each external volume that no node has. The engine creates it when a task mounts it. */
