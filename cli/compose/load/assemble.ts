@@ -1,8 +1,10 @@
 // Reads a project's files into one tree: interpolation, `include`, `extends` and merging.
+import { dirname } from 'node:path/posix';
+
 import { withContext, withVariables } from './complete.ts';
 import { interpolateTree, type Variables } from './interpolate.ts';
 import { mergeTrees, settled } from './merge.ts';
-import { parentOf, resolvePath } from './posix-path.ts';
+import { resolvePath } from './posix-path.ts';
 import { project } from './project-keys.ts';
 import { service } from './service-keys.ts';
 import { readTree, type Shape } from './shape.ts';
@@ -99,7 +101,7 @@ export class Assembly {
       return this.#giveUp(entry, 'the files include each other in a cycle');
     if (this.#includes > includesMax)
       return this.#giveUp(entry, `the project has more than ${includesMax} includes`);
-    const directory = textAt(entry, 'project_directory') ?? parentOf(first.path);
+    const directory = textAt(entry, 'project_directory') ?? dirname(first.path);
     const named = references(treeAt(entry, 'env_file'));
     const usual = [{ path: resolvePath(directory, '.env') }].filter(({ path }) =>
       this.#sources.host.isFile(path),
@@ -174,7 +176,7 @@ export class Assembly {
   #servicesOf(file: FileReference, scope: Scope): Siblings | undefined {
     const documents = this.#documents(file);
     if (documents.length === 0 && !this.isWhole) return undefined;
-    const inner = { ...scope, directory: parentOf(file.path) };
+    const inner = { ...scope, directory: dirname(file.path) };
     const all = documents.map((document) => entriesOf(treeAt(document, 'services')));
     const get = (name: string): Tree | undefined => {
       let merged: Tree | undefined;

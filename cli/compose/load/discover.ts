@@ -1,6 +1,8 @@
 // Finds a project's files, directory, variables, profiles and name from the flags and the environment.
+import { dirname } from 'node:path/posix';
+
 import { interpolate, type Variables } from './interpolate.ts';
-import { parentOf, resolvePath } from './posix-path.ts';
+import { resolvePath } from './posix-path.ts';
 import type { Sources } from './sources.ts';
 import { Problems, treeAt } from './tree.ts';
 
@@ -40,7 +42,7 @@ export function discover(options: ComposeOptions, sources: Sources): Discovery |
     path === '-' ? path : resolvePath(host.directory, path);
   const directoryOf = (files: readonly string[]): string => {
     const first = files.find((file) => file !== '-');
-    return absolute(options.projectDirectory || (first === undefined ? '.' : parentOf(first)));
+    return absolute(options.projectDirectory || (first === undefined ? '.' : dirname(first)));
   };
   const named = namedEnvFiles(options, host.variable).map(absolute);
   const withDotenv = (outer: Variables, directory: string): Variables => {
@@ -108,7 +110,7 @@ function searchUpwards(directory: string, sources: Sources): string[] {
   };
   const main = firstOf(mainNames);
   if (main.length > 0) return [...main, ...firstOf(overrideNames)];
-  return directory === '/' ? [] : searchUpwards(parentOf(directory), sources);
+  return directory === '/' ? [] : searchUpwards(dirname(directory), sources);
 }
 
 /** The name that a flag, a variable or a file gives the project, or an empty text. */

@@ -1,22 +1,11 @@
-// The path arithmetic of `node:path`, which pure code cannot import.
+import { normalize } from 'node:path/posix';
 
-/** Removes `.`, `..` and surplus slashes. */
+/** Removes `.`, `..` and surplus slashes, also a final one. */
 export function cleanPath(path: string): string {
-  const isAbsolute = path.startsWith('/');
-  const parts: string[] = [];
-  for (const part of path.split('/')) {
-    if (part === '' || part === '.') continue;
-    if (part !== '..') parts.push(part);
-    else if (parts.length > 0 && parts.at(-1) !== '..') parts.pop();
-    else if (!isAbsolute) parts.push(part);
-  }
-  return isAbsolute ? `/${parts.join('/')}` : parts.join('/') || '.';
+  return normalize(path).replace(/(?<=.)\/$/s, '');
 }
 
+/** Unlike `resolve` of `node:path`, this never reads the working directory. */
 export function resolvePath(directory: string, path: string): string {
   return cleanPath(path.startsWith('/') ? path : `${directory}/${path}`);
-}
-
-export function parentOf(path: string): string {
-  return cleanPath(`${path}/..`);
 }
