@@ -1,5 +1,6 @@
 // Compose reads unquoted scalars by rules that are neither YAML 1.1 nor 1.2: `0440` is octal, but
 // `22:22` and `no` are text.
+import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { Scalar } from './tree.ts';
 
 const timestampPattern =
@@ -41,13 +42,12 @@ function timestampText(text: string): string | undefined {
   if (match === null) return undefined;
   const [, year = '', month = '', day = ''] = match;
   const pad = (part: string): string => part.padStart(2, '0');
-  const isLeap = Number(year) % (year.endsWith('00') ? 400 : 4) === 0;
-  const days = [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31][Number(month) - 1];
+  const date = `${year}-${pad(month)}-${pad(day)}`;
   const time = (match[4] ?? match[7] ?? '0:0:0').split(':').map(pad).join(':');
-  if (Number(day) < 1 || Number(day) > (days ?? 0)) return undefined;
+  if (parseRfc3339(`${date}T00:00:00Z`) === undefined) return undefined;
   if (!/^(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d$/.test(time)) return undefined;
   const fraction = (match[5] ?? match[8] ?? '').slice(0, 10).replace(/\.?0*$/, '');
   const offset = (match[6] ?? 'Z').replace(':', '').replace(/^(?:Z|.0000)$/, '+0000');
   const zone = offset === '+0000' ? 'UTC' : offset;
-  return `${year}-${pad(month)}-${pad(day)} ${time}${fraction} ${offset} ${zone}`;
+  return `${date} ${time}${fraction} ${offset} ${zone}`;
 }

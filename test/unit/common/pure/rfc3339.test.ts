@@ -1,8 +1,6 @@
 import { expect, it } from 'vitest';
 import { formatRfc3339, parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
 
-// Tests parsing the engine's RFC 3339 timestamps without `Date`.
-
 it.each([
   '1970-01-01T00:00:00Z',
   '2026-11-24T11:01:50.618Z',
@@ -22,12 +20,18 @@ it('cuts nanoseconds', () => {
   );
 });
 
-it.each(['', 'now', '2026-11-24', '2026-11-24 11:01:50Z', '2026-11-24T11:01:50'])(
-  'refuses %j',
-  (text) => {
-    expect(parseRfc3339(text)).toBeUndefined();
-  },
-);
+it.each([
+  '',
+  'now',
+  '2026-11-24',
+  '2026-11-24 11:01:50Z',
+  '2026-11-24T11:01:50',
+  '2026-02-29T00:00:00Z',
+  '0009-13-13T00:00:00Z',
+  '2026-11-24T24:00:00Z',
+])('refuses %j', (text) => {
+  expect(parseRfc3339(text)).toBeUndefined();
+});
 
 it.each([0, 1, 1_500, 951_868_799_999, 951_868_800_000, 1_767_225_600_000, 4_107_542_400_010, -1])(
   'writes %d as a time that reads as the same',
@@ -42,4 +46,13 @@ it('leaves zeros at the end of the fraction out, as Go does', () => {
   expect(formatRfc3339(1_767_225_601_500)).toBe('2026-01-01T00:00:01.5Z');
   expect(formatRfc3339(1_767_225_601_000)).toBe('2026-01-01T00:00:01Z');
   expect(formatRfc3339(1_767_225_601_007)).toBe('2026-01-01T00:00:01.007Z');
+});
+
+it('reads a leap second as the start of the next minute', () => {
+  expect(parseRfc3339('2016-12-31T23:59:60Z')).toBe(Date.parse('2017-01-01T00:00:00Z'));
+});
+
+it('writes times after the year 9999, and beyond the range of Date', () => {
+  expect(formatRfc3339(3e14)).toBe('11476-08-15T05:20:00Z');
+  expect(formatRfc3339(Number.MAX_SAFE_INTEGER)).toBe('275760-09-13T00:00:00Z');
 });
