@@ -42,7 +42,7 @@ function withoutCredentials(text: string, variables: ReadonlyMap<string, string>
   const patterns = [...names.keys()]
     .toSorted((left, right) => right.length - left.length)
     .map((form) => {
-      const literal = form.replaceAll(/\W/g, '\\$&');
+      const literal = RegExp.escape(form);
       return form.length < distinctChars ? `(?<!\\w)${literal}(?!\\w)` : literal;
     });
   return text

@@ -50,7 +50,7 @@ function linesOf(text: string): string[] {
 /** Whether a command has printed what the page shows. A line `...` stands for any number of lines. */
 export function isAsShown(printed: string, shown: string): boolean {
   const pattern = linesOf(shown).map((line) =>
-    line === '...' ? '(?:.*\n)*' : `${line.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&')}\n`,
+    line === '...' ? '(?:.*\n)*' : `${RegExp.escape(line)}\n`,
   );
   return new RegExp(`^${pattern.join('')}$`).test([...linesOf(printed), ''].join('\n'));
 }

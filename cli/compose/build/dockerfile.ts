@@ -58,7 +58,9 @@ export function scanDockerfile(text: string, args: Variables, platform?: string)
 export function mayCopy(copied: readonly string[], path: string): boolean {
   const names = path.split('/');
   const matches = (part: string, index: number): boolean => {
-    const source = part.replaceAll(/[^\w*?]/g, String.raw`\$&`).replaceAll(/[*?]/g, '.$&');
+    const source = part
+      .replaceAll(/[^*?]+/g, (text) => RegExp.escape(text))
+      .replaceAll(/[*?]/g, '.$&');
     return index >= names.length || new RegExp(`^${source}$`, 'i').test(names[index] ?? '');
   };
   return copied.some(

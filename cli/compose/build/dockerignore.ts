@@ -61,16 +61,12 @@ function parseRule(line: string): Rule {
       return isSuffix || at + token.length === text.length ? '.*' : '(?:.*/)?';
     if (token === '[' || token === '\\') throw malformed;
     if (token.startsWith('['))
-      return token.replaceAll(/\\(.)/gsu, (_, one: string) => literal(one));
-    return wildcards[token] ?? literal(token.replace(/^\\/, ''));
+      return token.replaceAll(/\\(.)/gsu, (_, one: string) => RegExp.escape(one));
+    return wildcards[token] ?? RegExp.escape(token.replace(/^\\/, ''));
   });
   try {
     return { text, isException, pattern: new RegExp(`^${source}$`, 'su') };
   } catch {
     throw malformed;
   }
-}
-
-function literal(character: string): string {
-  return `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
 }

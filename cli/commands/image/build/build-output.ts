@@ -51,7 +51,7 @@ export class BuildOutput {
       .filter((value) => value !== '')
       .toSorted((left, right) => right.length - left.length)
       .map((value) => {
-        const plain = value.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
+        const plain = RegExp.escape(value);
         return value.length < shortValue ? String.raw`(?<![\w/.#:])${plain}(?![\w/.])` : plain;
       });
     this.#hidden = patterns.length === 0 ? undefined : new RegExp(patterns.join('|'), 'g');
