@@ -4,7 +4,6 @@ import type { Disk, DiskEntry } from '../ports/disk.ts';
 import { unfinished, type ImageArchives } from '../ports/image-archives.ts';
 import { sumOf, type Amount } from '../pure/amount.ts';
 import { ShoalError } from '../pure/errors.ts';
-import { encodeUtf8 } from '../pure/utf8.ts';
 import { blockBytes, padded, readerOf, tarHeader } from '../run/image-archive/tar.ts';
 import type { TarEntry, TarReader } from '../run/image-archive/tar.ts';
 import { replaceFile } from '../run/replace-file.ts';
@@ -120,7 +119,7 @@ export class ImageArchiveFiles implements ImageArchives {
     for (const one of [this.#index, this.#entries]) await this.#disk.makeDirectory(one);
     this.#written = new Set(['new']);
     using _ = { [Symbol.dispose]: () => (this.#written = undefined) };
-    const text = encodeUtf8(`${(await store()).join('\n')}\n`);
+    const text = new TextEncoder().encode(`${(await store()).join('\n')}\n`);
     await this.#disk.syncDirectory(this.#entries);
     await replaceFile(this.#disk, { path }, (file) => file.write(0, text));
     this.#commits += 1;

@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import type { Disk, DiskEntry, DiskFile } from '../ports/disk.ts';
 import type { LayerBlob, LayerFiles, Meter, PlainLayer, SentBlob } from '../ports/layer-files.ts';
 import { isShoalError, ShoalError } from '../pure/errors.ts';
-import { encodeUtf8 } from '../pure/utf8.ts';
 import { unlessCode } from '../run/failures.ts';
 import { maxDocumentBytes } from '../run/image-archive/image-identity.ts';
 import { damaged, inBlocks } from '../run/image-archive/tar.ts';
@@ -264,7 +263,9 @@ function lostPart(): ShoalError {
 }
 
 function stemOf({ layer, digest }: Omit<LayerBlob, 'size'>, sender: string): string {
-  return [layer, digest, sha256(encodeUtf8(sender))].map((one) => one.slice(7)).join('-');
+  return [layer, digest, sha256(new TextEncoder().encode(sender))]
+    .map((one) => one.slice(7))
+    .join('-');
 }
 
 export function nameOf({ layer, digest, size }: LayerBlob): string {

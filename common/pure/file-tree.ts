@@ -4,7 +4,7 @@
 import { concatBytes } from './bytes.ts';
 import { ShoalError } from './errors.ts';
 import { tryParseJson } from './json.ts';
-import { encodeUtf8, readUtf8 } from './utf8.ts';
+import { readUtf8 } from './utf8.ts';
 
 export const maxTreeBytes: number = 256 * 1024 * 1024;
 export const maxTreeEntries = 50_000;
@@ -36,7 +36,7 @@ export function encodeTree(entries: readonly TreeEntry[]): Uint8Array {
     one.gid,
     one.data.length,
   ]);
-  const head = encodeUtf8(`${formatLine}\n${JSON.stringify(rows)}\n`);
+  const head = new TextEncoder().encode(`${formatLine}\n${JSON.stringify(rows)}\n`);
   return concatBytes([head, ...entries.map(({ data }) => data)]);
 }
 
@@ -49,11 +49,11 @@ export function encodeTree(entries: readonly TreeEntry[]): Uint8Array {
 export function decodeTree(archive: Uint8Array): TreeEntry[] {
   const start = formatLine.length + 1;
   const end = archive.indexOf(newline, start);
-  if (end < 0 || readUtf8(archive, 0, start) !== `${formatLine}\n`)
+  if (end < 0 || readUtf8(archive.subarray(0, start)) !== `${formatLine}\n`)
     throw damaged('its format is unknown');
   const kinds = new Map<string, string>();
   let offset = end + 1;
-  const entries = parseRows(readUtf8(archive, start, end)).map((row): TreeEntry => {
+  const entries = parseRows(readUtf8(archive.subarray(start, end))).map((row): TreeEntry => {
     if (!isRow(row)) throw damaged('an entry is malformed');
     const [path, kind, mode, uid, gid, size] = row;
     const parent = path.slice(0, Math.max(0, path.lastIndexOf('/')));

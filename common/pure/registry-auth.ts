@@ -1,6 +1,6 @@
 import { decodeBase64 } from './base64.ts';
 import { registryOf } from './image-reference.ts';
-import { encodeUtf8, readUtf8 } from './utf8.ts';
+import { readUtf8 } from './utf8.ts';
 
 const hubNames: ReadonlySet<string> = new Set(['index.docker.io', 'registry-1.docker.io']);
 
@@ -23,7 +23,7 @@ export function loginRegistryOf(image: string): string {
 export function encodeRegistryAuth(registry: string, username: string, password: string): string {
   const serveraddress = registry === 'docker.io' ? 'https://index.docker.io/v1/' : registry;
   const json = JSON.stringify({ username, password, serveraddress });
-  return encodeUtf8(json).toBase64({ alphabet: 'base64url' });
+  return new TextEncoder().encode(json).toBase64({ alphabet: 'base64url' });
 }
 
 /** False for an empty `X-Registry-Auth`, and for the one without credentials that a client sends when it is not logged in. */
@@ -43,7 +43,7 @@ export function isGarbled(auth: string): boolean {
 export function authJson(auth: string): string | undefined {
   const standard = auth.replaceAll('-', '+').replaceAll('_', '/');
   const bytes = decodeBase64(standard.padEnd(Math.ceil(standard.length / 4) * 4, '='));
-  return bytes && readUtf8(bytes, 0, bytes.length);
+  return bytes && readUtf8(bytes);
 }
 
 /** True if an engine's response says that the registry lacks or denies an image. Some engines report that with status 500. */

@@ -71,7 +71,7 @@ function readUnicode(bytes: Uint8Array): string {
   if (startsWith(0xfe, 0xff)) return readUtf16(bytes, 0);
   const high = ([1, 0] as const).find((index) => isUnmarkedUtf16(bytes, index));
   if (high !== undefined) return readUtf16(bytes, high);
-  const text = readUtf8(bytes, 0, bytes.length);
+  const text = readUtf8(bytes);
   if (text !== undefined) return text;
   refuseInput(`line ${firstInvalidLine(bytes)} is not UTF-8; ${advice}`);
 }
@@ -111,10 +111,10 @@ function firstInvalidLine(bytes: Uint8Array): number {
   let start = 0;
   for (const [at, byte] of bytes.entries()) {
     if (byte !== lineFeed && byte !== carriageReturn) continue;
-    if (readUtf8(bytes, start, at) === undefined) break;
+    if (readUtf8(bytes.subarray(start, at)) === undefined) break;
     start = at + 1;
   }
-  return lineAfter(readUtf8(bytes, 0, start) ?? '');
+  return lineAfter(readUtf8(bytes.subarray(0, start)) ?? '');
 }
 
 /** The number of the line in which the text after `before` starts. */

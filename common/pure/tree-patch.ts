@@ -4,7 +4,7 @@ import { concatBytes } from './bytes.ts';
 import { ShoalError } from './errors.ts';
 import { maxTreeBytes } from './file-tree.ts';
 import { tryParseJson } from './json.ts';
-import { encodeUtf8, readUtf8 } from './utf8.ts';
+import { readUtf8 } from './utf8.ts';
 
 const format = 'shoal-patch 1 ';
 const headBytes = format.length + 65;
@@ -47,7 +47,7 @@ export function encodePatch(
     if (last && offset === (last[0] < 0 ? -1 : last[0] + last[1])) last[1] += length;
     else ranges.push([offset, length]);
   }
-  return [encodeUtf8(`${format}${base}\n${JSON.stringify(ranges)}\n`), ...added];
+  return [new TextEncoder().encode(`${format}${base}\n${JSON.stringify(ranges)}\n`), ...added];
 }
 
 /** The hash of a patch's base. Undefined for anything else, such as an archive. */
@@ -59,7 +59,8 @@ export function baseOfPatch(bytes: Uint8Array): string | undefined {
 /** Applies an untrusted patch. Base and result are in parts, so that a chain of small patches copies nothing. */
 export function applyPatch(base: readonly Uint8Array[], patch: Uint8Array): Uint8Array[] {
   let added = patch.indexOf(10, headBytes) + 1;
-  const ranges = added > 0 && added < 1e6 && tryParseJson(readUtf8(patch, headBytes, added) ?? '');
+  const ranges =
+    added > 0 && added < 1e6 && tryParseJson(readUtf8(patch.subarray(headBytes, added)) ?? '');
   const isValid = Array.isArray(ranges) && ranges.every(isRange);
   if (!isValid || ranges.reduce((sum, [, length]) => sum + length, 0) > maxTreeBytes)
     throw new ShoalError('invalidArgument', 'the patch of the file tree is damaged');

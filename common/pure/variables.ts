@@ -1,6 +1,6 @@
 // The rules of stored variables. No error quotes a value, or a name that may be one.
 import { refuseInput } from './errors.ts';
-import { encodeUtf8 } from './utf8.ts';
+import { utf8Length } from './utf8.ts';
 
 export const variableBytesMax = 65_536;
 /** Hexadecimal digits of a value's SHA-256 that a release records. */
@@ -28,10 +28,10 @@ export function checkVariables(values: ReadonlyMap<string, string>): void {
     checkVariableName(name);
     if (value.includes('\0') || /\p{Cs}/u.test(value))
       refuseInput(`the value of ${name} is not text: keep binary data in a secret`);
-    const bytes = encodeUtf8(value).length;
+    const bytes = utf8Length(value);
     if (bytes > variableBytesMax)
       refuseInput(`the value of ${name} is larger than 64 KiB: keep it in a secret`);
-    total += encodeUtf8(name).length + bytes;
+    total += utf8Length(name) + bytes;
   }
   if (total > setBytesMax || values.size > setSizeMax)
     refuseInput(`a stack may store at most ${setSizeMax} variables, and 128 KiB in all`);

@@ -1,5 +1,4 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { AcmeSettings } from '../../proto/gen/specs.ts';
 import {
@@ -104,7 +103,7 @@ export class AcmeClient {
   keyAuthorization(token: string): string {
     const { platform, accountKeyPkcs8 } = this.#parts;
     const jwk = JSON.stringify(platform.publicJwk(accountKeyPkcs8));
-    return `${token}.${base64Url(platform.signer.sha256(encodeUtf8(jwk)))}`;
+    return `${token}.${base64Url(platform.signer.sha256(new TextEncoder().encode(jwk)))}`;
   }
 
   /** Without a payload, the request reads the resource. */
@@ -163,7 +162,7 @@ export function base64Url(bytes: Uint8Array): string {
 }
 
 function encodeJson(value: object): string {
-  return base64Url(encodeUtf8(JSON.stringify(value)));
+  return base64Url(new TextEncoder().encode(JSON.stringify(value)));
 }
 
 /** A connection that failed on several addresses has one error for each, and no message of its own. */

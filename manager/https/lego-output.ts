@@ -1,5 +1,4 @@
 import { tryParseJson } from '../../common/pure/json.ts';
-import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import type { DnsProvider } from '../../proto/gen/objects.ts';
 import { objectOf } from './acme-messages.ts';
 
@@ -59,6 +58,6 @@ function formsOf(value: string): string[] {
       part,
       encodeURIComponent(part),
       JSON.stringify(part).slice(1, -1),
-      encodeUtf8(part).toBase64(),
+      new TextEncoder().encode(part).toBase64(),
     ]);
 }

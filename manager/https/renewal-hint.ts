@@ -1,6 +1,5 @@
 // ACME Renewal Information (RFC 9773). `schedule.ts` bounds the effect of a hint.
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
-import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { AcmeClient } from './acme-client.ts';
 import { AcmeError, bodyOf, objectOf, retryAfterMs } from './acme-messages.ts';
 import { acmeSettingsOf } from './acme-settings.ts';
@@ -33,7 +32,7 @@ export async function followHint(
     const response = await client.renewalInfo(id);
     if (response === undefined) return polling.maxMs;
     // The hash spreads certificates over the window, and every leader picks the same time.
-    const [high = 0, low = 0] = platform.signer.sha256(encodeUtf8(id));
+    const [high = 0, low = 0] = platform.signer.sha256(new TextEncoder().encode(id));
     const pickedMs = timeInWindow(response, (high * 256 + low) / 65_536);
     const renewalHintMs = Math.max(Math.min(pickedMs, state.notAfterMs), state.notBeforeMs, 1);
     if (renewalHintMs !== state.renewalHintMs)

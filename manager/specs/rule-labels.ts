@@ -12,8 +12,8 @@ import {
 import { newRouteRules, type HeaderRule, type RouteRules } from '../../proto/gen/specs.ts';
 import { parseHeaderRules } from './header-labels.ts';
 import { parseRedirects } from './redirect-labels.ts';
-import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { utf8Length } from '../../common/pure/utf8.ts';
 
 type Labels = ReadonlyMap<string, string>;
 
@@ -50,7 +50,7 @@ export function flagOf(labels: Labels, label: string): boolean {
 
 function parsePage(html: string | undefined): string {
   if (html === undefined) return '';
-  const [label, bytes] = [RuleLabel.errorPage, encodeUtf8(html).length];
+  const [label, bytes] = [RuleLabel.errorPage, utf8Length(html)];
   if (bytes > limits.errorPageBytes)
     throw labelError(
       `label ${label}: the page has ${bytes} bytes, but may have at most ${limits.errorPageBytes}`,

@@ -1,7 +1,6 @@
 import { attempt, isShoalError } from '../../common/pure/errors.ts';
 import { maxBcryptCost, passwordFormat } from '../../common/pure/password-format.ts';
 import { decodeText } from '../../common/pure/text.ts';
-import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { newRouteUser, type RouteUser } from '../../proto/gen/specs.ts';
 
 const maxUserListBytes = 65_536;
@@ -28,7 +27,8 @@ export function parseUserList(data: Uint8Array): RouteUser[] | string {
 }
 
 function parseLine(line: string): RouteUser | string {
-  if (encodeUtf8(line).length > maxLineBytes) return `is longer than ${maxLineBytes} bytes`;
+  if (new TextEncoder().encode(line).length > maxLineBytes)
+    return `is longer than ${maxLineBytes} bytes`;
   const colon = line.indexOf(':');
   const [name, rest] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
   if (colon < 0 || name === '' || rest === '') return 'is not user:password';

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../common/pure/errors.ts';
 import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
-import { encodeUtf8, readUtf8 } from '../../common/pure/utf8.ts';
+import { readUtf8 } from '../../common/pure/utf8.ts';
 import type { StoreView } from './view.ts';
 
 /** Version of the backup format (docs/reference/restore.md): a line with this version, a line of JSON, then a snapshot of the store. */
@@ -23,7 +23,7 @@ export function encodeBackupHead(view: StoreView, takenAtMs: number): Uint8Array
     cluster: view.clusterId(),
     revision: view.revision,
   };
-  return encodeUtf8(`shoal-backup ${backupFormat}\n${JSON.stringify(summary)}\n`);
+  return new TextEncoder().encode(`shoal-backup ${backupFormat}\n${JSON.stringify(summary)}\n`);
 }
 
 /** Splits a backup. `SnapshotInstaller` verifies the snapshot. @throws ShoalError `invalidArgument` */
@@ -55,5 +55,5 @@ export function backupDamaged(reason: string): ShoalError {
 
 /** Decodes one header line. Returns an empty string if it is unterminated or not UTF-8. */
 function lineOf(bytes: Uint8Array, start: number, end: number): string {
-  return end === -1 ? '' : (readUtf8(bytes, start, end) ?? '');
+  return end === -1 ? '' : (readUtf8(bytes.subarray(start, end)) ?? '');
 }

@@ -3,7 +3,6 @@ import type { Entropy } from '../../common/ports/entropy.ts';
 import { concatBytes } from '../../common/pure/bytes.ts';
 import { invalid, isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { maxTreeBytes } from '../../common/pure/file-tree.ts';
-import { encodeUtf8 } from '../../common/pure/utf8.ts';
 import { replaceFile } from '../../common/run/replace-file.ts';
 import { nonceBytes, tagBytes, type LogCipher } from '../consensus/wal/cipher.ts';
 import { applyPatch, baseOfPatch, chunkId } from '../../common/pure/tree-patch.ts';
@@ -193,5 +192,5 @@ async function* inBlocks(pieces: Pieces): AsyncGenerator<Uint8Array, undefined> 
 }
 
 function placeOf(hash: string, index: number): Uint8Array {
-  return encodeUtf8(`shoal tree ${hash} ${index}`);
+  return new TextEncoder().encode(`shoal tree ${hash} ${index}`);
 }

@@ -6,7 +6,7 @@ import type { RpcChannel } from '../../common/ports/rpc.ts';
 import type { ByteStream } from '../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { treeStream } from '../../common/pure/tree-mounts.ts';
-import { encodeUtf8, readUtf8 } from '../../common/pure/utf8.ts';
+import { readUtf8 } from '../../common/pure/utf8.ts';
 import { SingleFlight } from '../../common/run/single-flight.ts';
 import { acceptedStream, connectWithHello } from '../../proto/streams/connect.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -137,7 +137,7 @@ export class TreeKeeper implements TreeCopies {
   /** Sends an archive to a manager, or to a node with a task that needs it. */
   async serve(stream: ByteStream, request: Uint8Array, peer: PeerIdentity): Promise<void> {
     const { proposer, archives } = this.#parts;
-    const [hash = '', form] = readUtf8(request, 0, request.length)?.split(' ') ?? [];
+    const [hash = '', form] = readUtf8(request)?.split(' ') ?? [];
     await proposer.barrier(stream.signal);
     const row = proposer.view.row(Table.fileTrees, hash);
     // A certificate may outlive its node's manager role.
@@ -151,7 +151,7 @@ export class TreeKeeper implements TreeCopies {
       if (form === 'patch') {
         const [archive, own] = [await archives.load(hash), await this.chunkIds(row, stream.signal)];
         const list = await readAll(stream, maxChunkListBytes);
-        const known = readUtf8(list, 0, list.length)?.split(',') ?? [];
+        const known = readUtf8(list)?.split(',') ?? [];
         for (const part of encodePatch(archive, own, known)) await stream.write(part);
       } else if (form === undefined)
         for await (const block of archives.read(hash)) await stream.write(block);
@@ -232,7 +232,7 @@ export class TreeKeeper implements TreeCopies {
   }
 
   async #open(channel: RpcChannel, request: string, signal: AbortSignal): Promise<ByteStream> {
-    const hello = { handler: treeStream, request: encodeUtf8(request) };
+    const hello = { handler: treeStream, request: new TextEncoder().encode(request) };
     return acceptedStream(
       await connectWithHello(channel, hello, signal),
       this.#parts.clock,

@@ -6,6 +6,7 @@ import type { LogLevel } from '../../common/ports/log.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { isNodePlace, nodeAddress } from '../../common/pure/node-address.ts';
 import { decodeSetting } from '../../common/pure/text.ts';
+import { utf8Length } from '../../common/pure/utf8.ts';
 import type { NatsSettings } from '../../manager/reports/events/nats/settings.ts';
 import { chooseDataRoot } from '../dataroot/choose.ts';
 import { natsOptions, parseNatsSettings } from './nats-config.ts';
@@ -343,7 +344,7 @@ function parseSocket({ text, name }: Given): string {
       `${name} "${text}" has no absolute path; give three slashes: unix:///path/to/socket`,
     );
   }
-  if (new TextEncoder().encode(path).length > socketPathBytesMax) {
+  if (utf8Length(path) > socketPathBytesMax) {
     const limit = String(socketPathBytesMax);
     throw refusal(name, `${name} has a path longer than ${limit} bytes; give a shorter one`);
   }

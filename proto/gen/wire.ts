@@ -8,7 +8,7 @@ import { freeBytes } from '../../common/pure/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { readUtf8, utf8Length, writeUtf8 } from '../../common/pure/utf8.ts';
+import { readUtf8 } from '../../common/pure/utf8.ts';
 
 /** Nesting depth that the protobuf decoder accepts. */
 export const maxDecodeDepth = 32;
@@ -55,6 +55,33 @@ const spareBytesMax = 65_536;
  */
 const shortText = 42;
 
+const encoder = new TextEncoder();
+
+/**
+ * Returns the number of bytes written. Most strings are short ASCII, such as ids, and for those a
+ * loop is faster than a call into Node.js.
+ */
+function writeShortText(text: string, target: Uint8Array, start: number): number {
+  for (let at = 0; at < text.length; at += 1) {
+    const unit = text.charCodeAt(at);
+    if (unit >= 0x80) return encoder.encodeInto(text, target.subarray(start)).written;
+    target[start + at] = unit;
+  }
+  return text.length;
+}
+
+/** Undefined for malformed UTF-8. It has the same fast path as `writeShortText`. */
+function readText(bytes: Uint8Array, start: number, end: number): string | undefined {
+  if (end - start > shortText) return readUtf8(bytes.subarray(start, end));
+  const units = Array<number>(end - start);
+  for (let at = start; at < end; at += 1) {
+    const unit = bytes[at] ?? 0;
+    if (unit >= 0x80) return readUtf8(bytes.subarray(start, end));
+    units[at - start] = unit;
+  }
+  return String.fromCharCode(...units);
+}
+
 /** Size of a reader's string cache. */
 const rememberedTexts = 32;
 
@@ -78,16 +105,15 @@ export class Writer {
 
   string(tag: number, value: string): void {
     if (value.length > shortText) {
-      this.#prefix(tag, utf8Length(value));
-      this.#length = writeUtf8(value, this.#bytes, this.#length);
+      this.bytes(tag, encoder.encode(value));
       return;
     }
     this.#reserve(20 + 3 * shortText);
     this.#varint(tag);
     const start = this.#length + 1;
-    const end = writeUtf8(value, this.#bytes, start);
-    this.#bytes[start - 1] = end - start;
-    this.#length = end;
+    const length = writeShortText(value, this.#bytes, start);
+    this.#bytes[start - 1] = length;
+    this.#length = start + length;
   }
 
   bytes(tag: number, value: Uint8Array): void {
@@ -297,7 +323,7 @@ export class Reader {
     const place = this.#textPlace(end);
     const known = this.#texts[place];
     const text =
-      known !== undefined && this.#isAt(known, end) ? known : readUtf8(this.#bytes, this.pos, end);
+      known !== undefined && this.#isAt(known, end) ? known : readText(this.#bytes, this.pos, end);
     if (text === undefined) this.#fail('text is not valid UTF-8', field);
     this.#texts[place] = text;
     this.pos = end;

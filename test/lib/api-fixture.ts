@@ -1,7 +1,7 @@
 import type { Log } from '../../common/ports/log.ts';
 import type { NodeControl } from '../../proto/ports/node-control.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { decodeUtf8, encodeUtf8 } from '../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../common/pure/utf8.ts';
 import { seededRandom } from '../../common/pure/random.ts';
 import { createApi } from '../../node/httpapi/api.ts';
 import type { EngineHttp, EngineRequest, EngineResponse } from '../../node/httpapi/engine-port.ts';
@@ -49,7 +49,9 @@ export class FakeEngineHttp implements EngineHttp {
   }
 
   json(path: string, value: unknown, status = 200): void {
-    const body = encodeUtf8(typeof value === 'string' ? value : JSON.stringify(value));
+    const body = new TextEncoder().encode(
+      typeof value === 'string' ? value : JSON.stringify(value),
+    );
     const headers = new Map([['content-type', 'application/json']]);
     this.answers.set(path, () => Promise.resolve({ status, headers, body }));
   }
@@ -61,7 +63,11 @@ export class FakeEngineHttp implements EngineHttp {
     }
     const answer = this.answers.get(requestTarget(request.path).path);
     if (answer !== undefined) return answer(request, signal);
-    return Promise.resolve({ status: 404, headers: new Map(), body: encodeUtf8('{}') });
+    return Promise.resolve({
+      status: 404,
+      headers: new Map(),
+      body: new TextEncoder().encode('{}'),
+    });
   }
 }
 
@@ -180,8 +186,8 @@ export class ApiFixture {
 }
 
 function bodyBytes({ body, raw }: AskOptions): Uint8Array | undefined {
-  if (raw !== undefined) return typeof raw === 'string' ? encodeUtf8(raw) : raw;
-  return body === undefined ? undefined : encodeUtf8(JSON.stringify(body));
+  if (raw !== undefined) return typeof raw === 'string' ? new TextEncoder().encode(raw) : raw;
+  return body === undefined ? undefined : new TextEncoder().encode(JSON.stringify(body));
 }
 
 async function readText(response: Response): Promise<string> {

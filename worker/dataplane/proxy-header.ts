@@ -1,6 +1,5 @@
 // The PROXY protocol, versions 1 and 2: https://www.haproxy.org/download/2.6/doc/proxy-protocol.txt
 import { isIpAddress, wordsOf } from '../../common/pure/address-ranges.ts';
-import { encodeUtf8 } from '../../common/pure/utf8.ts';
 
 interface TcpEnd {
   /** An IP address. An IPv4-mapped one is given as IPv4. */
@@ -27,7 +26,7 @@ export function proxyHeader(
   const isIpv4 = from.length === 2;
   if (version === 1) {
     const fields = [isIpv4 ? 'TCP4' : 'TCP6', source, destination, client.port, server.port];
-    return encodeUtf8(`PROXY ${fields.join(' ')}\r\n`);
+    return new TextEncoder().encode(`PROXY ${fields.join(' ')}\r\n`);
   }
   const words = [...from, ...to, client.port, server.port];
   const body = [words.length * 2, ...words].flatMap((word) => [word >> 8, word & 0xff]);
@@ -43,7 +42,7 @@ interface ReceivedHeader {
 
 type HeaderResult = ReceivedHeader | 'incomplete' | 'invalid';
 
-const textStart = [...encodeUtf8('PROXY ')];
+const textStart = [...new TextEncoder().encode('PROXY ')];
 const textBytesMax = 107;
 const textLine = /^PROXY (?:UNKNOWN.*|TCP[46] (\S+) \S+ \d{1,5} \d{1,5})\r\n$/;
 const signature = binaryStart.slice(0, -1);

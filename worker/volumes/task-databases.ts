@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, lastingRefusal, ShoalError } from '../../common/pure/errors.ts';
 import { holdsNoData } from '../../common/pure/system-paths.ts';
+import { utf8Length } from '../../common/pure/utf8.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
@@ -16,7 +17,6 @@ import type { LayerDatabases } from '../../proto/ports/container-probe.ts';
 import type { DatabaseHost, HostVolume, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { deadlines } from '../deadlines.ts';
 import { mounts, writesTo } from './users.ts';
-import { encodeUtf8 } from '../../common/pure/utf8.ts';
 
 /** The interval between two searches of a container doubles, because most programs open their database soon after they start. */
 const search = { firstMs: 2000, maxMs: 600_000, pauseMs: 100 };
@@ -145,7 +145,7 @@ export class TaskDatabases {
     const earlier = run.searchLayer ? run.seen : [];
     const known = [...earlier, ...(found === undefined || found === 'tooLarge' ? [] : found)];
     const seen = [...new Map(known.map((one) => [one.path, one])).values()]
-      .filter(({ path }) => encodeUtf8(path).length <= reported.pathBytes && !/\p{C}/u.test(path))
+      .filter(({ path }) => utf8Length(path) <= reported.pathBytes && !/\p{C}/u.test(path))
       .slice(0, reported.perTask)
       .map((one) => newSeenDatabase({ ...one, taskId }));
     if (JSON.stringify(seen) !== JSON.stringify(run.seen)) changed();

@@ -1,6 +1,6 @@
 // The record of an import is a config of the swarm, so any manager can continue or undo the import.
 import { decodeBase64 } from '../../../common/pure/base64.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { DataObject } from '../../../proto/http/docker-objects.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import { parseExactJson } from '../../../common/pure/json.ts';
@@ -70,7 +70,7 @@ export async function saveRecord(
   const body = {
     Name: `shoal-import-${move.services[0]?.id}`,
     Labels: { [stateLabel]: 'moving' },
-    Data: encodeUtf8(JSON.stringify(move)).toBase64(),
+    Data: new TextEncoder().encode(JSON.stringify(move)).toBase64(),
   };
   const created = await swarm.call({ method: 'POST', path: '/configs/create', body }, signal);
   return { ...move, configId: (created as DataObject).ID, state: 'moving' };

@@ -1,5 +1,4 @@
 import { type LogFrame, LogFrames } from '../../../common/pure/log-frames.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { Task } from '../../../proto/http/docker-objects.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { detailsText, type LogLine, parseLogLine, sourceOf } from './render/log-line.ts';
@@ -267,7 +266,7 @@ class LogPrinter {
       throw new LogStreamError('a line of the logs does not say where it is from');
     if (this.#position?.advance(line) === false) return;
     if (this.#flags.raw === true) {
-      if (this.#hasTime()) await sink.write(encodeUtf8(`${line.time} `));
+      if (this.#hasTime()) await sink.write(new TextEncoder().encode(`${line.time} `));
       await sink.write(line.message);
     } else if (this.#flags.json === true) await this.#printJson(frame, line);
     else await this.#printText(line, sink, signal);
@@ -300,7 +299,7 @@ class LogPrinter {
     };
     const { out } = this.#context.sinks;
     const json = JSON.stringify(object);
-    return out.write(encodeUtf8(`${out.isTerminal ? printable(json) : json}\n`));
+    return out.write(new TextEncoder().encode(`${out.isTerminal ? printable(json) : json}\n`));
   }
 
   async #printText(line: LogLine, sink: ByteSink, signal: AbortSignal): Promise<void> {
@@ -313,9 +312,9 @@ class LogPrinter {
     const head = `${time}${name}    | ${details}`;
     if (sink.isTerminal) {
       const message = printableLog(this.#decoder.decode(line.message));
-      await sink.write(encodeUtf8(printable(head) + message));
+      await sink.write(new TextEncoder().encode(printable(head) + message));
     } else {
-      const headBytes = encodeUtf8(printable(head));
+      const headBytes = new TextEncoder().encode(printable(head));
       const bytes = new Uint8Array(headBytes.length + line.message.length);
       bytes.set(headBytes);
       bytes.set(line.message, headBytes.length);

@@ -1,4 +1,3 @@
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { Stack, StackOrigin } from '../../../proto/http/stacks.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { printable } from '../../render/text.ts';
@@ -16,7 +15,7 @@ export function projectNotes(
     ...foldedNotes.map(({ text, topic }) => [`! ${text}`, topic]),
   ].map(([line = '', topic]) => ({
     line,
-    digest: topic && disk.sha256(encodeUtf8(topic)).slice(0, 12),
+    digest: topic && disk.sha256(new TextEncoder().encode(topic)).slice(0, 12),
   }));
   const lines = notes.flatMap(({ line, digest }) => (digest && known.includes(digest) ? [] : line));
   const count = notes.length - lines.length;

@@ -19,7 +19,6 @@ import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
 import type { PlanQuestion } from '../../../proto/http/stacks.ts';
 import { digestLength } from '../../../common/pure/variables.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { ServiceVariables } from '../../../proto/http/variables.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 
@@ -124,7 +123,7 @@ function variablesOf(
 ): ServiceVariables {
   const { reads, files, missingFiles, dotenvFiles } = project.variableUses(service);
   const digestOf = (value: string | undefined): string =>
-    value === undefined ? '' : disk.sha256(encodeUtf8(value)).slice(0, digestLength);
+    value === undefined ? '' : disk.sha256(new TextEncoder().encode(value)).slice(0, digestLength);
   // A line such as `A=${A:-1}` reads its own name while that is still unset.
   const setLast = [
     ...reads.filter(({ isHidden }) => isHidden !== true),

@@ -1,6 +1,6 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { BuildUser } from '../../../proto/http/builds.ts';
 import type { ComposeProject } from '../load/load.ts';
 import { resolvePath } from '../load/posix-path.ts';
@@ -196,7 +196,8 @@ function readDockerfile(
   place: Place,
 ): Recipe['dockerfile'] {
   const { context, dockerfile = 'Dockerfile', dockerfile_inline: text } = build;
-  const inline = text === undefined ? undefined : { path: undefined, bytes: encodeUtf8(text) };
+  const inline =
+    text === undefined ? undefined : { path: undefined, bytes: new TextEncoder().encode(text) };
   if (isRemoteContext(build)) return inline;
   try {
     const kindOf = (path: string): string | undefined =>

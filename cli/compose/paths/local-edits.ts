@@ -1,5 +1,4 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { contentOf } from './classify.ts';
 import type { ProjectDisk } from './disk.ts';
@@ -59,5 +58,7 @@ function digestOf(disk: ProjectDisk, root: string, isLeftOut: (path: string) => 
       if (!isShoalError(error)) throw error;
     }
   }
-  return files.length === 0 ? '' : disk.sha256(encodeUtf8(files.join('\0'))).slice(0, 12);
+  return files.length === 0
+    ? ''
+    : disk.sha256(new TextEncoder().encode(files.join('\0'))).slice(0, 12);
 }

@@ -12,7 +12,7 @@ export function configTexts(
   const configs = references.map(({ source }) => model.configs?.[source]);
   const texts = [...paths, ...configs.flatMap((config) => config?.file ?? [])]
     .map((path) => facts.readFile(path))
-    .flatMap((bytes) => ('error' in bytes ? [] : (readUtf8(bytes, 0, bytes.length) ?? [])));
+    .flatMap((bytes) => ('error' in bytes ? [] : (readUtf8(bytes) ?? [])));
   return [...texts, ...configs.flatMap((config) => config?.content ?? [])].map((text) =>
     text.replaceAll(/#.*/g, ''),
   );

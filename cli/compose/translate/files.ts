@@ -1,5 +1,5 @@
 import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
-import { readUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { readUtf8 } from '../../../common/pure/utf8.ts';
 import type { JsonRecord } from '../../../common/pure/json.ts';
 import type { ReleaseFile } from '../../../proto/http/release-request.ts';
 import type { ComposeFile, ComposeModel } from '../model.ts';
@@ -30,10 +30,10 @@ function contentOf(file: ComposeFile, facts: ProjectFacts, place: Place): Uint8A
     place.at('file').refused(read.error);
   } else if (file.environment !== undefined) {
     const value = facts.variable(file.environment);
-    if (value !== undefined) return encodeUtf8(value);
+    if (value !== undefined) return new TextEncoder().encode(value);
     place.at('environment').refused(`the variable ${file.environment} is not set`);
   }
-  return encodeUtf8(file.content ?? '');
+  return new TextEncoder().encode(file.content ?? '');
 }
 
 /** Gives a secret of the project that a route names the name that it has in the request. */
@@ -60,7 +60,7 @@ export function withErrorPages(
         `${path} has ${read.length} bytes, but a page may have at most ${limits.errorPageBytes}`,
       );
     else {
-      const text = readUtf8(read, 0, read.length);
+      const text = readUtf8(read);
       if (text?.includes('<')) return text;
       key.refused(`${path} must be HTML in UTF-8`);
     }

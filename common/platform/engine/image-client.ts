@@ -9,7 +9,6 @@ import type {
 } from '../../ports/engine-images.ts';
 import { repositoryOf, splitImageReference } from '../../pure/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
-import { encodeUtf8 } from '../../pure/utf8.ts';
 import { usesContainerdStore } from '../../run/image-archive/layers.ts';
 import { loadImage } from '../../run/image-archive/load.ts';
 import { exportLayers, savePass } from '../../run/image-archive/layer-export.ts';
@@ -108,7 +107,7 @@ export class EngineImageClient implements EngineImages {
     return {
       created: textOf(image, 'Created'),
       database: majorVersionIn(textsOf(member(image, 'Config'), 'Env')),
-      fingerprint: sha256(encodeUtf8(JSON.stringify(content))),
+      fingerprint: sha256(new TextEncoder().encode(JSON.stringify(content))),
     };
   }
 

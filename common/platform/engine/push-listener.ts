@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-import { encodeUtf8 } from '../../pure/utf8.ts';
 import type { BlobVisitor } from '../../run/image-archive/layer-export.ts';
 import { watched } from '../../run/image-archive/layer-transfer.ts';
 import { sha256 } from './layer-digest.ts';
@@ -35,11 +34,13 @@ export async function listenForPushes(): Promise<PushListener> {
     isReached: false,
     [Symbol.dispose]: () => server.close().closeAllConnections(),
   };
-  const secret = sha256(encodeUtf8(`Basic ${btoa(`shoal:${listener.login.password}`)}`));
+  const secret = sha256(
+    new TextEncoder().encode(`Basic ${btoa(`shoal:${listener.login.password}`)}`),
+  );
   server.on('request', (request, response) => {
     const { push } = listener;
     response.setHeader('docker-distribution-api-version', 'registry/2.0');
-    if (sha256(encodeUtf8(request.headers.authorization ?? '')) !== secret) {
+    if (sha256(new TextEncoder().encode(request.headers.authorization ?? '')) !== secret) {
       response.writeHead(401, { 'www-authenticate': 'Basic realm="shoal"' }).end();
       return;
     }

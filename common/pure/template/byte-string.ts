@@ -2,7 +2,7 @@
  * Go's strings are bytes: `len` and `slice` count bytes, and a secret need not be UTF-8. Inside a template every string is therefore a
  * byte string, which has one character from U+0000 to U+00FF for each byte.
  */
-import { encodeUtf8, readUtf8 } from '../utf8.ts';
+import { readUtf8 } from '../utf8.ts';
 
 const chunkBytes = 8192;
 const nonAscii = /[\u0080-\uffff]/;
@@ -22,7 +22,7 @@ export function toBytes(bytes: string): Uint8Array {
 
 /** The UTF-8 bytes of `text`. */
 export function fromText(text: string): string {
-  return nonAscii.test(text) ? fromBytes(encodeUtf8(text)) : text;
+  return nonAscii.test(text) ? fromBytes(new TextEncoder().encode(text)) : text;
 }
 
 /** Decodes UTF-8. A byte that is not valid there becomes U+FFFD. */
@@ -58,5 +58,5 @@ export function encodeRune(code: number): string {
 }
 
 function decode(bytes: string): string | undefined {
-  return readUtf8(toBytes(bytes), 0, bytes.length);
+  return readUtf8(toBytes(bytes));
 }

@@ -1,6 +1,5 @@
 import type { HeldLayer } from '../../ports/engine-images.ts';
 import type { LayerBlob, LayerFiles } from '../../ports/layer-files.ts';
-import { encodeUtf8 } from '../../pure/utf8.ts';
 import { blockBytes, jsonFile, streamedFile, tarFile } from './tar.ts';
 
 const types = 'application/vnd.docker';
@@ -31,7 +30,7 @@ export async function* layerArchive(
     yield* streamedFile(path, blob.size, files.read(blob));
   const [mediaType, { digest, size }] = [`${types}.distribution.manifest.v2+json`, config];
   const listed = { mediaType: `${types}.container.image.v1+json`, digest, size };
-  const manifest = encodeUtf8(
+  const manifest = new TextEncoder().encode(
     JSON.stringify({ schemaVersion: 2, mediaType, config: listed, layers }),
   );
   const root = { mediaType, digest: files.digest(manifest), size: manifest.length };

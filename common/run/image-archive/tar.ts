@@ -1,6 +1,5 @@
 import { concatBytes } from '../../pure/bytes.ts';
 import { ShoalError } from '../../pure/errors.ts';
-import { encodeUtf8 } from '../../pure/utf8.ts';
 
 export const blockBytes = 512;
 
@@ -100,7 +99,7 @@ export function padded(size: number): number {
 export function tarHeader({ name, type, size, link, mode, modifiedSeconds }: TarEntry): Uint8Array {
   const block = new Uint8Array(blockBytes);
   const put = (start: number, text: string): void => {
-    block.set(encodeUtf8(text), start);
+    block.set(new TextEncoder().encode(text), start);
   };
   put(0, name);
   put(100, (mode ?? (type === '5' ? 0o755 : 0o644)).toString(8).padStart(7, '0'));
@@ -126,7 +125,7 @@ export function tarFile(name: string, content: Uint8Array): Uint8Array {
 }
 
 export function jsonFile(name: string, value: object): Uint8Array {
-  return tarFile(name, encodeUtf8(JSON.stringify(value)));
+  return tarFile(name, new TextEncoder().encode(JSON.stringify(value)));
 }
 
 export async function* streamedFile(

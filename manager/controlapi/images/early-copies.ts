@@ -1,7 +1,6 @@
 import { imageStreams } from '../../../common/ports/engine-images.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { newPlatform } from '../../../proto/gen/specs.ts';
 import { nodeHasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -35,7 +34,7 @@ export async function copyEarly(
     platformOf(node) === platformText(newPlatform({ os, architecture })) &&
     nodeHasFeature(node.status.description?.levelMax ?? 0, 'earlyLoads');
   if (source === undefined) return;
-  const request = encodeUtf8(`${image} ${sourceId} ${holderOf(source).hostname}`);
+  const request = new TextEncoder().encode(`${image} ${sourceId} ${holderOf(source).hostname}`);
   const copyTo = async ({ id: nodeId }: NodeRow): Promise<void> => {
     const target = { nodeId, handler: imageStreams.loadEarly, request };
     using stream = await streams.openStream(target, signal);

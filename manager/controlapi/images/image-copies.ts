@@ -5,7 +5,7 @@ import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { decodeUtf8, encodeUtf8, readUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8, readUtf8 } from '../../../common/pure/utf8.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { Platform } from '../../../proto/gen/specs.ts';
@@ -125,14 +125,14 @@ export async function fetchOn(
   { nodeId, image, progress }: Fetch,
   signal: AbortSignal,
 ): Promise<void> {
-  const target = { nodeId, handler: imageStreams.fetch, request: encodeUtf8(image) };
+  const target = { nodeId, handler: imageStreams.fetch, request: new TextEncoder().encode(image) };
   // A push does not wait for a node that was stalled before.
   const repeat = isStalled(parts.proposer.view.node(asId(nodeId))) ? 'never' : 'bounded';
   await runStep(parts, { nodes: [{ nodeId }], repeat, signal }, async () => {
     using stream = await parts.streams.openStream(target, signal);
     let rest = '';
     for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read()) {
-      const lines = (rest + (readUtf8(bytes, 0, bytes.length) ?? '')).split('\n');
+      const lines = (rest + (readUtf8(bytes) ?? '')).split('\n');
       rest = (lines.pop() ?? '').slice(0, limits.taskTextLength);
       for (const line of lines) progress?.(line);
     }
@@ -156,7 +156,7 @@ export async function sendArchive(
   signal: AbortSignal,
 ): Promise<void> {
   const handler = rights ? imageStreams.receiveLayers : imageStreams.receive;
-  const target = { nodeId, handler, request: encodeUtf8(imageId), isPatient: true };
+  const target = { nodeId, handler, request: new TextEncoder().encode(imageId), isPatient: true };
   using stream = await streams.openStream(target, signal);
   try {
     if (rights) await stream.write(transfer.message({ ...rights, ID: imageId }));

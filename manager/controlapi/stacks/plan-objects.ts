@@ -3,7 +3,6 @@ import type { Project } from '../../../proto/ports/stack-api.ts';
 import { concatBytes, equalBytes } from '../../../common/pure/bytes.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import {
   encodeSecretSpec,
@@ -144,7 +143,7 @@ function keyedHash({ key, sha256 }: Naming, parts: readonly Uint8Array[]): strin
 }
 
 export function hashOfText({ sha256 }: Pick<Naming, 'sha256'>, text: string): string {
-  return sha256(encodeUtf8(text)).subarray(0, hashBytes).toHex();
+  return sha256(new TextEncoder().encode(text)).subarray(0, hashBytes).toHex();
 }
 
 /** Asks about each external volume that no node has. The engine creates it when a task mounts it. */

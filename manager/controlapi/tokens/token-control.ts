@@ -1,6 +1,5 @@
 import { apiCommonName } from '../../../common/pure/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type {
   CreatedToken,
@@ -140,7 +139,8 @@ export class TokenControl implements TokenApi {
   }
 
   #digest(credential: Credential): string {
-    const bytes = credential.kind === 'bearer' ? encodeUtf8(credential.secret) : credential.der;
+    const bytes =
+      credential.kind === 'bearer' ? new TextEncoder().encode(credential.secret) : credential.der;
     return this.#parts.ca.signer.sha256(bytes).toBase64();
   }
 }

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 
-import { encodeUtf8, utf8Length } from '../../../common/pure/utf8.ts';
+import { utf8Length } from '../../../common/pure/utf8.ts';
 import type { NotifierSpec, QueuedNotification } from '../../../proto/gen/objects.ts';
 import type { Notification, NotificationData } from '../../../proto/http/notifiers.ts';
 import { counted } from '../timeline/names.ts';
@@ -71,7 +71,9 @@ function titleOf({ Cluster, Notifier, Title, Headline = Title }: NotificationDat
 
 /** An HTTP header takes only ASCII. ntfy decodes the encoded words of RFC 2047. */
 function headerText(text: string): string {
-  return /[^ -~]|=\?/.test(text) ? `=?UTF-8?B?${encodeUtf8(text).toBase64()}?=` : text;
+  return /[^ -~]|=\?/.test(text)
+    ? `=?UTF-8?B?${new TextEncoder().encode(text).toBase64()}?=`
+    : text;
 }
 
 function linesOf(

@@ -3,7 +3,6 @@ import type { Log } from '../../../common/ports/log.ts';
 import type { ByteStream, StreamOpener, StreamTarget } from '../../../common/ports/streams.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { Semaphore } from '../../../common/run/semaphore.ts';
 import {
   BackupPass,
@@ -176,7 +175,7 @@ export class LocationGuard implements StreamOpener {
   async #claim(storage: BackupRepositorySpec, nodeId: string, signal: AbortSignal): Promise<void> {
     const fileName = claimFileName(ownClaim(this.#view, storage.takenOverAtMs));
     const content = async function* (): AsyncGenerator<Uint8Array> {
-      yield encodeUtf8(`${fileName}\n`);
+      yield new TextEncoder().encode(`${fileName}\n`);
     };
     const job = newStoreFileJob({ fileName });
     await explained(this.#client(storage, nodeId).storeFile(job, content(), signal));

@@ -1,6 +1,6 @@
 import { invalid, ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../common/pure/utf8.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
 import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
@@ -145,7 +145,7 @@ async function createNetwork(scope: Scope): Promise<Response> {
   }
   requireRole(call.caller, 'admin', "creating a network of the node's Docker Engine");
   if ((await swarmNetworks(scope)).some(({ spec }) => spec.name === name)) throw nameTaken(name);
-  const bytes = encodeUtf8(JSON.stringify(body));
+  const bytes = new TextEncoder().encode(JSON.stringify(body));
   const answer = await engine.ask(call, deadlines.engineAnswerMs, bytes);
   // The engine leaves a driver of global scope to the managers of its own swarm.
   const isGlobal = answer.status === 503 && decodeUtf8(answer.body).includes('not a swarm manager');

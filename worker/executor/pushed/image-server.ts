@@ -8,7 +8,7 @@ import type { RpcHandler } from '../../../common/ports/rpc.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../common/pure/utf8.ts';
 import { withCheckedLayers } from '../../../common/run/image-archive/checked-layers.ts';
 import { ImageIdentity, isDigest } from '../../../common/run/image-archive/image-identity.ts';
 import { readerOf, TarReader } from '../../../common/run/image-archive/tar.ts';
@@ -232,7 +232,7 @@ async function fetch({ images }: Holder, image: string, stream: ByteStream): Pro
     writing = undefined;
   };
   const progress = (text: string): void => {
-    writing ??= stream.write(encodeUtf8(`${text}\n`)).then(written, written);
+    writing ??= stream.write(new TextEncoder().encode(`${text}\n`)).then(written, written);
   };
   const { signal } = stream;
   await images.ensure(image, progress, signal);

@@ -4,7 +4,7 @@ import type { ByteStream } from '../../../common/ports/streams.ts';
 import { keeperTag } from '../../../common/pure/image-reference.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { parseUntrustedJson } from '../../../common/pure/json.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../common/pure/utf8.ts';
 import { layersOf } from '../../../common/run/image-archive/checked-layers.ts';
 import * as transfer from '../../../common/run/image-archive/layer-transfer.ts';
 import { TarReader } from '../../../common/run/image-archive/tar.ts';
@@ -97,7 +97,7 @@ export class LayerUploads {
     await store.keepConfig(job, sent.config);
     const config = new JsonFields(parseUntrustedJson(decodeUtf8(sent.config)));
     const platform = `${config.text('os')}/${config.text('architecture')}`;
-    await stream.write(encodeUtf8(platform.slice(0, maxPlatformLength)));
+    await stream.write(new TextEncoder().encode(platform.slice(0, maxPlatformLength)));
     const load = (expect: Expect): Promise<void> =>
       store.withHeld(job, async (held) => {
         // A copy that lacks files is replaced.

@@ -12,7 +12,6 @@ import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { ErrorCode, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import type { Random } from '../../../common/pure/random.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { withDeadline, withStallLimit } from '../../../common/run/deadline.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
@@ -234,7 +233,11 @@ export class PushedImages {
       if (!isShoalError(error, 'corrupt')) throw error;
     }
     const receive = async ({ holder: { nodeId } }: Transfer): Promise<void> => {
-      const target = { nodeId, handler: imageStreams.send, request: encodeUtf8(imageId) };
+      const target = {
+        nodeId,
+        handler: imageStreams.send,
+        request: new TextEncoder().encode(imageId),
+      };
       using stream = await cluster().openStream(target, signal);
       await write(this.#checked(new TarReader(() => stream.read()), imageId));
     };
@@ -427,7 +430,7 @@ export class PushedImages {
       this.#orWhole(image, error),
     );
     if (id === undefined) {
-      const request = encodeUtf8(imageId);
+      const request = new TextEncoder().encode(imageId);
       const target = { nodeId: holder.nodeId, handler: imageStreams.send, request };
       using stream = await cluster().openStream(target, signal);
       bytes = 0;
@@ -485,7 +488,11 @@ export class PushedImages {
   ): Promise<Result | undefined> {
     const [{ store, cluster }, imageId] = [this.#parts, digestOf(image)];
     if (store === undefined || isWhole === true) return undefined;
-    const target = { nodeId, handler: imageStreams.sendLayers, request: encodeUtf8(imageId) };
+    const target = {
+      nodeId,
+      handler: imageStreams.sendLayers,
+      request: new TextEncoder().encode(imageId),
+    };
     using stream = await cluster().openStream(target, fetch.signal);
     return await store.ifRoom(() => fetchLayers(store, stream, { ...fetch, imageId }));
   }

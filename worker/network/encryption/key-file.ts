@@ -1,7 +1,7 @@
 import type { Commands } from '../../../common/ports/commands.ts';
 import type { Disk } from '../../../common/ports/disk.ts';
 import { isWireGuardKey } from '../../../common/pure/data-plane.ts';
-import { encodeUtf8, readUtf8 } from '../../../common/pure/utf8.ts';
+import { readUtf8 } from '../../../common/pure/utf8.ts';
 import { commandError } from '../kernel-tools.ts';
 
 export interface WireGuardKeyFileParts {
@@ -33,7 +33,7 @@ export class WireGuardKeyFile {
   async load(signal: AbortSignal): Promise<WireGuardKey> {
     const { disk } = this.#parts;
     const stored = (await disk.exists(this.#path)) ? await disk.readFile(this.#path) : undefined;
-    const text = (stored && readUtf8(stored, 0, stored.length)) ?? '';
+    const text = (stored && readUtf8(stored)) ?? '';
     const privateKey = isWireGuardKey(text.trimEnd()) ? text : await this.#generate(signal);
     return { privateKey, publicKey: (await this.#wg('pubkey', privateKey, signal)).trim() };
   }
@@ -44,7 +44,7 @@ export class WireGuardKeyFile {
     await disk.makeDirectory(directory);
     await disk.remove(this.#path);
     await using file = await disk.open(this.#path, 'create');
-    await file.writeDurably(0, encodeUtf8(privateKey));
+    await file.writeDurably(0, new TextEncoder().encode(privateKey));
     await disk.syncDirectory(directory);
     return privateKey;
   }

@@ -1,7 +1,7 @@
 import type { Disk } from '../../../common/ports/disk.ts';
 import { isWireGuardKey, standbyPorts } from '../../../common/pure/data-plane.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { encodeUtf8, readUtf8 } from '../../../common/pure/utf8.ts';
+import { readUtf8 } from '../../../common/pure/utf8.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';
 import type { PairLink, StandbyLinks } from '../../../proto/ports/standby-host.ts';
 import type { NodePlan } from '../../dataplane/kernel/node-plan.ts';
@@ -43,9 +43,7 @@ export class WireGuardLinks implements StandbyLinks {
     if (this.#peers !== undefined) return;
     const { disk } = this.#parts;
     const stored = (await disk.exists(this.#path)) ? await disk.readFile(this.#path) : undefined;
-    const lines = ((stored && readUtf8(stored, 0, stored.length)) ?? '').matchAll(
-      /^(\d+) (\S+)$/gm,
-    );
+    const lines = ((stored && readUtf8(stored)) ?? '').matchAll(/^(\d+) (\S+)$/gm);
     const links = lines.map(([, port, nodeId = '']) => [Number(port), nodeId] as const);
     this.#peers ??= new Map(links.filter(([port]) => isStandbyPort(port)));
   }
@@ -82,7 +80,7 @@ export class WireGuardLinks implements StandbyLinks {
   async #store(peers: ReadonlyMap<number, string>): Promise<void> {
     const text = [...peers].map(([port, nodeId]) => `${port} ${nodeId}\n`).join('');
     await replaceFile(this.#parts.disk, { path: this.#path }, (file) =>
-      file.writeDurably(0, encodeUtf8(text)),
+      file.writeDurably(0, new TextEncoder().encode(text)),
     );
     this.#peers = peers;
   }

@@ -63,7 +63,7 @@ export class BasicAuth {
     const encoded = authorization.exec(fields.passed)?.[1] ?? '';
     fields.passed = fields.passed.replace(authorizationLines, '');
     const bytes = decodeBase64(encoded) ?? new Uint8Array();
-    const text = readUtf8(bytes, 0, bytes.length) ?? '';
+    const text = readUtf8(bytes) ?? '';
     const colon = text.indexOf(':');
     if (colon < 0) return this.#refusals.refuse('auth');
     const name = text.slice(0, colon);

@@ -11,7 +11,6 @@ import type { ExchangeContext } from './exchange-context.ts';
 import type { ClientSide } from './sides.ts';
 import { responseFields } from '../../dataplane/http/outgoing.ts';
 import { errorPage } from '../../dataplane/http/error-page.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 
 /** What is known about a request that the proxy answers itself. */
 interface Answered {
@@ -69,7 +68,8 @@ export function queueLocalResponse(
   const { status, body, fields } = response;
   const page =
     request && !isText ? errorPage(response, request, route?.config.rules?.errorPage) : undefined;
-  const bytes = page === undefined ? latin1.join([body], body.length) : encodeUtf8(page);
+  const bytes =
+    page === undefined ? latin1.join([body], body.length) : new TextEncoder().encode(page);
   // A CDN must not give the page to other clients, or keep it beyond the error.
   const type =
     page === undefined

@@ -4,7 +4,6 @@
 // pending snapshot instead: a tiny snapshot that names it and carries its tags, until they can be set.
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/snapshot-id.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import type { FileSource, Repository, SavedSnapshot, StoredSnapshot } from './port.ts';
 import { orderOf, timeTags } from './snapshot-tags.ts';
@@ -192,7 +191,7 @@ async function tagOrMark(
     if (!isShoalError(error, 'tooBusy')) throw error;
   }
   const content = async function* (): AsyncGenerator<Uint8Array> {
-    yield encodeUtf8(`Snapshot ${id} is complete.\n`);
+    yield new TextEncoder().encode(`Snapshot ${id} is complete.\n`);
   };
   const tag = [markerTag, ...factTags('for', id), ...facts].join();
   await repository.saveFile(

@@ -2,7 +2,6 @@ import type { ByteStream } from '../../../common/ports/streams.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { isShoalError, lastingRefusal, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { rootOfMapping } from '../../../common/pure/id-mapping.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { piecesOf } from '../../../proto/streams/join.ts';
 import { MoveChannel } from '../../../proto/streams/move-channel.ts';
@@ -193,7 +192,7 @@ async function sendArchive(
   pack: (write: Write) => Promise<ExportNote>,
 ): Promise<void> {
   const channel = new MoveChannel(stream);
-  await channel.sendMessage(encodeUtf8(JSON.stringify(first)));
+  await channel.sendMessage(new TextEncoder().encode(JSON.stringify(first)));
   const link = channel.beginPass();
   // A client that does not read must not keep the copy from a job that preempts this one.
   const write: Write = (bytes) => awaitSignal(link.write(bytes), signal);
@@ -202,5 +201,5 @@ async function sendArchive(
     return { Error: error.message };
   });
   await awaitSignal(link.end(), signal);
-  await awaitSignal(channel.sendMessage(encodeUtf8(JSON.stringify(verdict))), signal);
+  await awaitSignal(channel.sendMessage(new TextEncoder().encode(JSON.stringify(verdict))), signal);
 }

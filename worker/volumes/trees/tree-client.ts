@@ -10,7 +10,6 @@ import {
   type TreeEntry,
 } from '../../../common/pure/file-tree.ts';
 import { treeStream, waitingForFiles } from '../../../common/pure/tree-mounts.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 import {
   newEndSeedRequest,
@@ -72,13 +71,13 @@ export class TreeClient {
   }
 
   async #fetch(hash: string, work: FileWork, base?: Uint8Array): Promise<readonly TreeEntry[]> {
-    const request = encodeUtf8(base ? `${hash} patch` : hash);
+    const request = new TextEncoder().encode(base ? `${hash} patch` : hash);
     const target = { nodeId: '', handler: treeStream, request };
     using stream = await this.#cluster.openStream(target, work.signal);
     const known: string[] = [];
     for (const one of base ? chunksOf(base) : [])
       known.push(chunkId(one, await this.#host.sha256(one)));
-    if (base) await stream.write(encodeUtf8(known.join())).then(() => stream.end());
+    if (base) await stream.write(new TextEncoder().encode(known.join())).then(() => stream.end());
     const pieces: Uint8Array[] = [];
     let bytes = 0;
     for (let piece = await stream.read(); piece !== undefined; piece = await stream.read()) {

@@ -1,5 +1,4 @@
 import { buildRepository } from '../../../../common/pure/image-reference.ts';
-import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { withDeadline } from '../../../../common/run/deadline.ts';
 import type { BuildRoomRequest } from '../../../../proto/http/builds.ts';
 import { basesOf, outsideImages, type Recipe } from '../../../compose/build/recipes.ts';
@@ -56,7 +55,9 @@ export async function buildImages(
 ): Promise<readonly BuiltImage[]> {
   const { context, site, disk } = parts;
   const isOnNode = !site.isLocal || (await isSameEngine([site.engine, context.api], signal));
-  const ID = disk.sha256(encodeUtf8(`${context.clock.nowMs()} ${recipes[0]?.tags[0]}`));
+  const ID = disk.sha256(
+    new TextEncoder().encode(`${context.clock.nowMs()} ${recipes[0]?.tags[0]}`),
+  );
   const hold = async (Phase: BuildRoomRequest['Phase'], until: AbortSignal): Promise<boolean> =>
     isOnNode && (await holdRoom(context.api, { ID, Phase }, AbortSignal.any([signal, until])));
   const attempt = async (phase: 'first' | 'repeat'): Promise<readonly BuiltImage[]> => {
@@ -101,7 +102,7 @@ async function buildAll(
     const { service, tags } = recipe;
     const isBase = recipes.some((other) => basesOf(other, recipes).includes(recipe));
     // A task may run a tag of the manager's engine, so that moves only if another build needs it.
-    const scratch = `${buildRepository}:${parts.disk.sha256(encodeUtf8(tags.join(' '))).slice(0, 32)}`;
+    const scratch = `${buildRepository}:${parts.disk.sha256(new TextEncoder().encode(tags.join(' '))).slice(0, 32)}`;
     const named = isLocal || isBase ? [...tags, ...(recipe.build.tags ?? [])] : [];
     const given = isOnNode ? [...named, scratch] : named;
     const job = { ...parts, ...settingsOf(parts, recipe, builders), engine, isLocal, tags: given };

@@ -1,6 +1,5 @@
 // Hashes what a build is made from, so that two clones of a project get the same key.
 import { isShoalError } from '../../../../common/pure/errors.ts';
-import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import type { TarEntry } from '../../../../common/run/image-archive/tar.ts';
 import { shortList } from '../../../../proto/http/doctor-report.ts';
 import { mayCopy } from '../../../compose/build/dockerfile.ts';
@@ -57,7 +56,7 @@ export function buildKeys(
   { hashes }: BuildInputs,
   baseIds: readonly string[],
 ): readonly string[] {
-  return hashes.map((hash) => disk.sha256(encodeUtf8([hash, ...baseIds].join(' '))));
+  return hashes.map((hash) => disk.sha256(new TextEncoder().encode([hash, ...baseIds].join(' '))));
 }
 
 /** Advice about a context with files that differ between clones. */
@@ -125,7 +124,7 @@ async function hashInputs(
   // A clone made with umask 077 can use an image of readable files. The reverse could break a service that is not root.
   const readable = trees.map(({ access, isUniform }) => (isUniform ? '' : access));
   const hashes = [readable, trees.map(({ access }) => access)].map((access) =>
-    disk.sha256(encodeUtf8(JSON.stringify({ ...inputs, access }))),
+    disk.sha256(new TextEncoder().encode(JSON.stringify({ ...inputs, access }))),
   );
   return [...new Set(hashes)];
 }

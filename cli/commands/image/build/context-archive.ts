@@ -1,7 +1,7 @@
 import { concatBytes } from '../../../../common/pure/bytes.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
 import { decodeText } from '../../../../common/pure/text.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
 import {
   blockBytes,
   padded,
@@ -77,7 +77,7 @@ async function* pack(
   if (added !== undefined) {
     // The classic builder hides these two files from `COPY` if the second names them.
     yield tarFile(addedName, added);
-    yield tarFile('.dockerignore', encodeUtf8(`${ignoreText}\n${addedName}\n`));
+    yield tarFile('.dockerignore', new TextEncoder().encode(`${ignoreText}\n${addedName}\n`));
   }
   yield new Uint8Array(2 * blockBytes);
 }
@@ -124,7 +124,7 @@ function* longHeader(entry: TarEntry): Generator<Uint8Array> {
     ['name', 'L'],
     ['link', 'K'],
   ] as const) {
-    const bytes = encodeUtf8(`${entry[field]}\0`);
+    const bytes = new TextEncoder().encode(`${entry[field]}\0`);
     if (bytes.length <= 100) continue;
     const size = bytes.length;
     const header = tarHeader({ name: '././@LongLink', type, size, link: '' });

@@ -1,5 +1,4 @@
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import type { TarEntry } from '../../../../common/run/image-archive/tar.ts';
 import type { ProjectDisk } from '../../../compose/paths/disk.ts';
 import { printable } from '../../../render/text.ts';
@@ -46,7 +45,7 @@ export async function hashContext(
     if (link === '' && (mode & open) !== open) closed.push(`${name.normalize()} ${mode & 0o055}`);
   }
   const hash = (all: readonly string[]): string =>
-    disk.sha256(encodeUtf8(all.toSorted().join('\0')));
+    disk.sha256(new TextEncoder().encode(all.toSorted().join('\0')));
   return {
     content: hash(lines),
     access: closed.length === 0 ? '' : hash(closed),

@@ -70,7 +70,7 @@ export function renderDataObject(kind: DataKind, object: Sparse<DataObject>): st
 
 function dataText(base64: string): string {
   const bytes = decodeBase64(base64);
-  const text = bytes === undefined ? undefined : readUtf8(bytes, 0, bytes.length);
+  const text = bytes === undefined ? undefined : readUtf8(bytes);
   if (text === undefined) return '(not UTF-8 text; without --pretty the data is printed as base64)';
   return printableLog(text).replace(/\n$/, '');
 }

@@ -30,8 +30,8 @@ export function parseLogLine(bytes: Uint8Array, hasTime: boolean): LogLine | und
   if (hasTime && timeEnd === -1) return undefined;
   const detailsEnd = bytes.indexOf(space, timeEnd + 1);
   if (detailsEnd === -1) return undefined;
-  const time = hasTime ? readUtf8(bytes, 0, timeEnd) : '';
-  const details = readUtf8(bytes, timeEnd + 1, detailsEnd);
+  const time = hasTime ? readUtf8(bytes.subarray(0, timeEnd)) : '';
+  const details = readUtf8(bytes.subarray(timeEnd + 1, detailsEnd));
   if (time === undefined || details?.includes('=') !== true) return undefined;
   return { time, details: parseDetails(details), message: bytes.subarray(detailsEnd + 1) };
 }

@@ -1,7 +1,7 @@
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
 import { tarRecordBytes } from '../../../../common/pure/tar-options.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { piecesOf } from '../../../../proto/streams/join.ts';
 import { MoveChannel } from '../../../../proto/streams/move-channel.ts';
 import type { ExportNote } from '../../../../proto/http/volume-archives.ts';
@@ -105,7 +105,8 @@ async function writeWhole(archive: AsyncIterable<Uint8Array>, sink: ByteSink): P
       }
     }
   } catch (error) {
-    if (heldBytes > 0) await sink.write(encodeUtf8('This export is incomplete.\n'.repeat(1000)));
+    if (heldBytes > 0)
+      await sink.write(new TextEncoder().encode('This export is incomplete.\n'.repeat(1000)));
     throw error;
   }
   for (const chunk of held) await sink.write(chunk);

@@ -9,7 +9,6 @@ import type {
 } from '../../../../common/ports/engine-api.ts';
 import { concatBytes } from '../../../../common/pure/bytes.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
-import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import type { FakeEngine } from './fake-engine.ts';
 
 export interface FakeHttpRequest {
@@ -250,7 +249,7 @@ async function logs({ engine, parts, query, signal }: Call): Promise<FakeHttpRes
   async function* body(): AsyncGenerator<Uint8Array, void> {
     for await (const lines of stream) {
       for (const { source, timestamp, details, text } of lines) {
-        const prefix = encodeUtf8(`${timestamp} ${details} `);
+        const prefix = new TextEncoder().encode(`${timestamp} ${details} `);
         const header = new Uint8Array(8);
         header[0] = source === 'stderr' ? 2 : 1;
         new DataView(header.buffer).setUint32(4, prefix.length + text.length);

@@ -2,7 +2,6 @@ import type {
   ContainerLogLine,
   ContainerLogsOptions,
 } from '../../../../common/ports/engine-api.ts';
-import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 
 interface Entry {
   readonly source: ContainerLogLine['source'];
@@ -90,5 +89,5 @@ function isWanted(entry: Entry, { stdout, stderr, since }: ContainerLogsOptions)
 
 function asLine({ source, wallMs, text, details }: Entry): ContainerLogLine {
   const timestamp = new Date(wallMs).toISOString().replace('Z', '000000Z');
-  return { source, timestamp, details, text: encodeUtf8(text) };
+  return { source, timestamp, details, text: new TextEncoder().encode(text) };
 }

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { parseRoutes } from '../../../../manager/specs/route-labels.ts';
 import { parseUserList } from '../../../../manager/specs/user-list.ts';
 import { newRouteGuards } from '../../../../proto/gen/specs.ts';
@@ -57,7 +56,7 @@ describe('a list of users', () => {
 
   it('reads as people save it', () => {
     const text = `\uFEFF# staff\r\nann:${md5}:Ann Lee\r\n\r\n bob : a:b c \r\n`;
-    expect(parseUserList(encodeUtf8(text))).toEqual([
+    expect(parseUserList(new TextEncoder().encode(text))).toEqual([
       { name: 'ann', password: md5 },
       { name: 'bob', password: 'a:b c' },
     ]);
@@ -66,7 +65,9 @@ describe('a list of users', () => {
   it.each(['rqXexS6ZhobKB', 'rqXexS6ZhobK', 'pa$$word!', '!secret', '*x*', 'a'.repeat(32)])(
     'takes %j as a password',
     (password) => {
-      expect(parseUserList(encodeUtf8(`a:${password}`))).toEqual([{ name: 'a', password }]);
+      expect(parseUserList(new TextEncoder().encode(`a:${password}`))).toEqual([
+        { name: 'a', password },
+      ]);
     },
   );
 
@@ -85,7 +86,9 @@ describe('a list of users', () => {
     ['a locked account', '!'],
     ['a locked account with a comment', '*:Ann Lee'],
   ])('does not take %s as a password', (_, stored) => {
-    expect(parseUserList(encodeUtf8(`a:${stored}`))).toContain('line 1 has a damaged or unsupp');
+    expect(parseUserList(new TextEncoder().encode(`a:${stored}`))).toContain(
+      'line 1 has a damaged or unsupp',
+    );
   });
 
   it.each([
@@ -98,6 +101,6 @@ describe('a list of users', () => {
     [`a:${md5.split('$').join('$$')}`, 'line 1 has doubled dollar signs'],
     [`a:$2y$15$${'a'.repeat(53)}`, 'line 1 has a bcrypt cost above 14'],
   ])('refuses %j', (text, reason) => {
-    expect(parseUserList(encodeUtf8(text))).toContain(reason);
+    expect(parseUserList(new TextEncoder().encode(text))).toContain(reason);
   });
 });

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { MemoryRpcServer } from '../../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { nodeNetworkOf } from '../../../../manager/agents/dispatcher/assignment.ts';
@@ -46,7 +46,7 @@ const engineHttp: EngineHttp = {
     return {
       status: response.status,
       headers: new Map(),
-      body: encodeUtf8(response.body as string),
+      body: new TextEncoder().encode(response.body as string),
     };
   },
 };
@@ -153,7 +153,7 @@ describe('create', () => {
     own.engine.json('/containers/create', { message: 'unexpected EOF' }, 400);
     const answer = await own.ask('POST', '/containers/create', { raw: '{"Image' });
     expect(answer.json).toEqual({ message: 'unexpected EOF' });
-    expect(own.engine.requests[0]?.body).toEqual(encodeUtf8('{"Image'));
+    expect(own.engine.requests[0]?.body).toEqual(new TextEncoder().encode('{"Image'));
   });
 
   test('a network that is not attachable is refused as Docker refuses it', async () => {
@@ -327,7 +327,7 @@ test('inspect shows a swarm-scoped bridge under its own name', async () => {
 });
 
 test("inspect of another node's task asks the cluster for the bridge's name, and does without a quorum", async () => {
-  const body = encodeUtf8('{"NetworkSettings":{"Networks":{"br_lan":{}}}}');
+  const body = new TextEncoder().encode('{"NetworkSettings":{"Networks":{"br_lan":{}}}}');
   const shown = async (listNetworks) => {
     const parts = {
       attachments: () => attachments,
@@ -367,7 +367,7 @@ describe('a Compose container', () => {
     const request = async () => ({
       status: 200,
       headers: new Map(),
-      body: encodeUtf8(JSON.stringify(volume)),
+      body: new TextEncoder().encode(JSON.stringify(volume)),
     });
     const withVolume = new ApiFixture(undefined, undefined, {
       engine: { ...engineHttp, request },

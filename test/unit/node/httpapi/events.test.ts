@@ -3,7 +3,6 @@ import { beforeEach, describe, expect, test } from 'vitest';
 
 import type { ClusterEvent } from '../../../../proto/ports/cluster-api.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
 import { fakeTimeMs, FakeNodeControl } from '../../../lib/fakes/fake-cluster.ts';
 
@@ -36,7 +35,7 @@ const withFilters = (filters: unknown): string =>
 function engineSays(texts: readonly string[], staysOpen: boolean): void {
   api.engine.answers.set('/events', (_, signal) => {
     async function* body(): AsyncGenerator<Uint8Array> {
-      for (const text of texts) yield await Promise.resolve(encodeUtf8(text));
+      for (const text of texts) yield await Promise.resolve(new TextEncoder().encode(text));
       if (!staysOpen) return;
       await new Promise<void>((resolve) => {
         signal.addEventListener('abort', () => resolve(), { once: true });
@@ -177,7 +176,7 @@ describe('what was', () => {
     api.engine.answers.set('/events', (request, signal) => {
       const isPast = /until=/.test(request.path);
       async function* body(): AsyncGenerator<Uint8Array> {
-        if (isPast) yield encodeUtf8(lines.join(''));
+        if (isPast) yield new TextEncoder().encode(lines.join(''));
         else {
           await new Promise<void>((resolve) => {
             signal.addEventListener('abort', () => resolve(), { once: true });

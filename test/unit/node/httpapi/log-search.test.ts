@@ -1,7 +1,6 @@
 // Searches a stack's logs through the HTTP API, over scripted log messages.
 import { beforeEach, expect, test } from 'vitest';
 
-import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { searchLinesMax, searchMs } from '../../../../node/httpapi/log-search.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
 
@@ -17,7 +16,7 @@ function line(text, ms = 0) {
     source: 'stdout',
     timestamp,
     details: '',
-    text: encodeUtf8(text),
+    text: new TextEncoder().encode(text),
   };
 }
 

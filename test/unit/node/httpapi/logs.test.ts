@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { LogLineMessage, LogMessage } from '../../../../proto/ports/cluster-api.ts';
 import { concatBytes } from '../../../../common/pure/bytes.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
 import type { Response } from '../../../../node/httpapi/http.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
 
@@ -29,7 +29,7 @@ function line(text: string, fields: Partial<LogLineMessage> = {}): LogLineMessag
     source: 'stdout',
     timestamp: '2026-01-01T00:00:01.500000000Z',
     details: '',
-    text: encodeUtf8(text),
+    text: new TextEncoder().encode(text),
     ...fields,
   };
 }
@@ -45,7 +45,7 @@ async function open(target: string, signal?: AbortSignal): Promise<Response> {
 }
 
 async function bytes({ body }: Response): Promise<Uint8Array> {
-  if (typeof body === 'string') return encodeUtf8(body);
+  if (typeof body === 'string') return new TextEncoder().encode(body);
   if (body instanceof Uint8Array) return body;
   const pieces: Uint8Array[] = [];
   for await (const piece of body) pieces.push(piece);

@@ -1,7 +1,7 @@
 // Two event streams become one: whole lines, nothing lost, and no source left running when the reader or another source ends.
 import { expect, test } from 'vitest';
 
-import { decodeUtf8, encodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { mergeStreams, type Source } from '../../../../node/httpapi/merge-streams.ts';
 import { wholeLines } from '../../../../node/httpapi/whole-lines.ts';
 
@@ -9,7 +9,7 @@ const never = new AbortController().signal;
 
 function sourceOf(...texts: readonly string[]): Source {
   return async function* given() {
-    for (const text of texts) yield await Promise.resolve(encodeUtf8(text));
+    for (const text of texts) yield await Promise.resolve(new TextEncoder().encode(text));
   };
 }
 
@@ -17,7 +17,7 @@ function sourceOf(...texts: readonly string[]): Source {
 function waiting(text: string, ended: string[]): Source {
   return async function* given(signal) {
     try {
-      yield encodeUtf8(text);
+      yield new TextEncoder().encode(text);
       await new Promise<void>((resolve) => {
         signal.addEventListener('abort', () => resolve(), { once: true });
       });
@@ -61,7 +61,7 @@ test('an aborted request ends the stream without an error', async () => {
 
 test('the failure of a source is the failure of the stream', async () => {
   const failing: Source = async function* given() {
-    yield await Promise.resolve(encodeUtf8('x'));
+    yield await Promise.resolve(new TextEncoder().encode('x'));
     throw new Error('broken');
   };
   await expect(collect(mergeStreams([failing, waiting('a', [])], never))).rejects.toThrow('broken');

@@ -1,7 +1,6 @@
 // Shows which image lookups go to registries through the engine, while they respond and while they
 // hang, and how long clients wait.
 import { beforeEach, describe, expect, test } from 'vitest';
-import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import type { EngineResponse } from '../../../../node/httpapi/engine-port.ts';
 import { ApiFixture, type Answer } from '../../../lib/api-fixture.ts';
@@ -37,7 +36,11 @@ class Registry {
   }
 
   async answer(status = 200): Promise<void> {
-    this.#waiting.shift()?.({ status, headers: new Map(), body: encodeUtf8('{"message":"x"}') });
+    this.#waiting.shift()?.({
+      status,
+      headers: new Map(),
+      body: new TextEncoder().encode('{"message":"x"}'),
+    });
     await api.clock.settle();
   }
 
@@ -198,7 +201,11 @@ describe('many images at once', () => {
     for (const image of images)
       api.engine.answers.set(`/distribution/${image}/json`, async (_, signal) => {
         await api.clock.sleep(takesMs, signal);
-        return { status, headers: new Map(), body: encodeUtf8(JSON.stringify({ message })) };
+        return {
+          status,
+          headers: new Map(),
+          body: new TextEncoder().encode(JSON.stringify({ message })),
+        };
       });
     const asked = Promise.all(images.map(lookUp));
     await api.clock.advance(withinMs);

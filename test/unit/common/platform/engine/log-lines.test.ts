@@ -3,12 +3,12 @@ import { describe, expect, test } from 'vitest';
 import { containerLogLines } from '../../../../../common/platform/engine/log-lines.ts';
 import { concatBytes } from '../../../../../common/pure/bytes.ts';
 import { limits } from '../../../../../common/pure/limits.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../../common/pure/utf8.ts';
 
 const time = '2026-01-01T00:00:01.500000000Z';
 
 function frame(source: number, text: string): Uint8Array {
-  const body = encodeUtf8(text);
+  const body = new TextEncoder().encode(text);
   const header = new Uint8Array(8);
   const view = new DataView(header.buffer);
   view.setUint8(0, source);
@@ -58,7 +58,7 @@ describe('frames', () => {
 
   test('that are none, or too long, are refused', async () => {
     for (const bad of [
-      encodeUtf8('<html>......'),
+      new TextEncoder().encode('<html>......'),
       frame(1, 'x'.repeat(limits.engineLogPieceBytes + 1)),
       frame(1, 'no time'),
     ]) {
@@ -77,7 +77,7 @@ describe('frames', () => {
 
 describe('the output of a terminal', () => {
   test('is cut into its lines wherever the stream is cut', async () => {
-    const stream = encodeUtf8(`${time}  one two\r\n${time} a=b \r\n${time}  prompt$`);
+    const stream = new TextEncoder().encode(`${time}  one two\r\n${time} a=b \r\n${time}  prompt$`);
     for (const size of [1, 3, 31, 32, 33, 1000]) {
       expect(await read(stream, true, size)).toEqual([
         `stdout ${time}||one two\r\n`,
@@ -89,7 +89,9 @@ describe('the output of a terminal', () => {
 
   test('has long lines in the pieces that the engine made of them', async () => {
     const cut = 'x'.repeat(16_384);
-    const stream = encodeUtf8(`${time}  ${cut}${time}  ${cut}${time}  end\r\n${time}  next\r\n`);
+    const stream = new TextEncoder().encode(
+      `${time}  ${cut}${time}  ${cut}${time}  end\r\n${time}  next\r\n`,
+    );
     for (const size of [1000, 16_383, 16_450, 65_536]) {
       const lines = await read(stream, true, size);
       expect(lines.map((line) => line.length)).toEqual(
@@ -99,7 +101,7 @@ describe('the output of a terminal', () => {
   });
 
   test('that never ends a line is refused at a limit', async () => {
-    const stream = encodeUtf8(`${time}  ${'x'.repeat(limits.engineLogPieceBytes)}`);
+    const stream = new TextEncoder().encode(`${time}  ${'x'.repeat(limits.engineLogPieceBytes)}`);
     await expect(read(stream, true)).rejects.toMatchObject({ code: 'engineRefused' });
   });
 });

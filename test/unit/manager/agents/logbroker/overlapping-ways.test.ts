@@ -2,7 +2,6 @@
 // duplicated or lost, and no node is reported missing.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { asId } from '../../../../../common/pure/ids.ts';
-import { encodeUtf8 } from '../../../../../common/pure/utf8.ts';
 import {
   LogSource,
   LogVerdict,
@@ -73,7 +72,7 @@ class HandPlayedNode {
       newLogLine({
         source: LogSource.stdout,
         timestamp: `2030-01-01T00:00:00.${String(at).padStart(9, '0')}Z`,
-        text: encodeUtf8(`${text}\n`),
+        text: new TextEncoder().encode(`${text}\n`),
       }),
     );
     const request: PublishLogsRequest = newPublishLogsRequest({

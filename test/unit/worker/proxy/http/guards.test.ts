@@ -1,6 +1,5 @@
 // The guards of a route and the limits of a client, over HTTP/1.1 on a virtual network.
 import { describe, expect, it } from 'vitest';
-import { encodeUtf8 } from '../../../../../common/pure/utf8.ts';
 import { newProxyCertificates, newProxyChallenge } from '../../../../../proto/gen/node.ts';
 import { newRouteGuards, UnnamedTls } from '../../../../../proto/gen/specs.ts';
 import {
@@ -17,7 +16,7 @@ const userLists = [{ secretId: 'id', users: [{ name: 'ann', password: 'right' }]
 const upgrade = ['Connection: Upgrade', 'Upgrade: websocket'];
 const switched = `HTTP/1.1 101 Switching\r\n${upgrade.join('\r\n')}\r\n\r\n`;
 const from = (address) => head('GET /', `X-Forwarded-For: ${address}`);
-const basic = (text) => `Authorization: Basic ${encodeUtf8(text).toBase64()}`;
+const basic = (text) => `Authorization: Basic ${new TextEncoder().encode(text).toBase64()}`;
 const announce = (address) => `PROXY TCP4 ${address} 192.168.0.1 5000 80\r\n`;
 
 async function guarded(guards?, settings = {}, fields = {}) {
@@ -305,9 +304,9 @@ describe('the PROXY protocol', () => {
     ['another version', [0x31, 0x11, 0, 0], 'invalid'],
     ['a huge length', [0x21, 0x11, 0xff, 0xff], 'invalid'],
   ])('reads version 2 with %s', (_, rest, result) => {
-    expect(readProxyHeader(Uint8Array.of(...encodeUtf8('\r\n\r\n\0\r\nQUIT\n'), ...rest))).toEqual(
-      result,
-    );
+    expect(
+      readProxyHeader(Uint8Array.of(...new TextEncoder().encode('\r\n\r\n\0\r\nQUIT\n'), ...rest)),
+    ).toEqual(result);
   });
 });
 
