@@ -19,13 +19,13 @@ jobs:
           - npm run sim -- --minutes 60 --jobs 2 --quiet --compose
           - npm run sim:raft -- --minutes 30
           - git grep -lE 'fast-check|http-fuzz' 'test/unit/*.test.ts' | xargs npx vitest run
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - run: npm ci --ignore-scripts
