@@ -1,6 +1,7 @@
-import { attempt, isShoalError } from '../../common/pure/errors.ts';
+import { attempt, isShoalError, unlessThrown } from '../../common/pure/errors.ts';
 import { maxBcryptCost, passwordFormat } from '../../common/pure/password-format.ts';
 import { decodeText } from '../../common/pure/text.ts';
+import { utf8Length } from '../../common/pure/utf8.ts';
 import { newRouteUser, type RouteUser } from '../../proto/gen/specs.ts';
 
 const maxUserListBytes = 65_536;
@@ -13,7 +14,7 @@ const maxLineBytes = 512;
  */
 export function parseUserList(data: Uint8Array): RouteUser[] | string {
   if (data.length > maxUserListBytes) return `it is larger than ${maxUserListBytes} bytes`;
-  const text = attempt(() => decodeText(data));
+  const text = attempt(() => decodeText(asUtf8(data)));
   if (isShoalError(text)) return text.message;
   const users = new Map<string, RouteUser>();
   for (const [index, line] of text.split('\n').entries()) {
@@ -26,9 +27,19 @@ export function parseUserList(data: Uint8Array): RouteUser[] | string {
   return users.size === 0 ? 'it has no user' : [...users.values()];
 }
 
+/** A list that Windows saved as UTF-16 may be stored, and a secret cannot be changed. */
+function asUtf8(data: Uint8Array): Uint8Array {
+  const [first, second] = data;
+  let encoding: string;
+  if (first === 0xff || second === 0) encoding = 'utf-16le';
+  else if (first === 0xfe || first === 0) encoding = 'utf-16be';
+  else return data;
+  const text = unlessThrown(() => new TextDecoder(encoding, { fatal: true }).decode(data));
+  return text === undefined ? data : new TextEncoder().encode(text);
+}
+
 function parseLine(line: string): RouteUser | string {
-  if (new TextEncoder().encode(line).length > maxLineBytes)
-    return `is longer than ${maxLineBytes} bytes`;
+  if (utf8Length(line) > maxLineBytes) return `is longer than ${maxLineBytes} bytes`;
   const colon = line.indexOf(':');
   const [name, rest] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
   if (colon < 0 || name === '' || rest === '') return 'is not user:password';

@@ -1,5 +1,4 @@
 import { invalid, ShoalError } from '../../common/pure/errors.ts';
-import { decodeText } from '../../common/pure/text.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { type JsonValue, parseUntrustedJson } from '../../common/pure/json.ts';
 import type { Call } from './call.ts';
@@ -26,10 +25,9 @@ export async function readJsonBody(call: Call): Promise<JsonValue> {
   return text === '' ? {} : parseUntrustedJson(text);
 }
 
-/** UTF-16, which is how Windows PowerShell saves files, always has a NUL byte in JSON. UTF-8 takes the faster native decoder. */
 function textOf(bytes: Uint8Array): string {
   try {
-    return bytes.includes(0) ? decodeText(bytes) : utf8.decode(bytes);
+    return utf8.decode(bytes);
   } catch (cause) {
     throw new ShoalError('invalidArgument', 'body is not UTF-8', {
       fields: { syntax: 'body is not valid UTF-8' },

@@ -56,12 +56,13 @@ export function readDotenv(
     const reads: VariableRead[] = separator ? [] : [{ name, value: outer(name) }];
     let value: string | undefined;
     if (!separator) value = outer(name);
-    else if (isRaw) value = scanner.take(/[^\n]*/y)?.[0];
     else {
-      const template = takeTemplate(scanner, isLiteral);
-      if (template === undefined) problems.error(origin, 'the value has no closing quote');
-      else if (isLiteral) value = template;
-      else value = interpolate(template, origin, { variables, problems, reads, isSecret: true });
+      const written = isRaw ? scanner.take(/[^\n]*/y)?.[0] : takeTemplate(scanner, isLiteral);
+      if (written === undefined) problems.error(origin, 'the value has no closing quote');
+      else if (`${name}${written}`.includes('\uFFFD'))
+        problems.error(origin, 'the variable is not UTF-8; save the file as UTF-8');
+      else if (isRaw || isLiteral) value = written;
+      else value = interpolate(written, origin, { variables, problems, reads, isSecret: true });
     }
     if (value !== undefined) values.set(name, value);
     if (value !== undefined || !values.has(name)) found.set(name, reads);

@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { decodeText } from '../../../common/pure/text.ts';
+import { decodeLossily, decodeText } from '../../../common/pure/text.ts';
 import { readDotenv } from './dotenv.ts';
 import type { Variables } from './interpolate.ts';
 import { itemsOf, type Origin, Problems, refuse, type Tree, type VariableRead } from './tree.ts';
@@ -49,7 +49,7 @@ export class Sources {
   readonly shadowed: Set<string> = new Set();
   /** The env files that name a variable. */
   readonly filled: Set<string> = new Set();
-  readonly #texts = new Map<string, string>();
+  readonly #contents = new Map<string, Uint8Array>();
   readonly #documents = new Map<string, readonly Tree[] | undefined>();
 
   constructor(host: ComposeHost) {
@@ -88,7 +88,8 @@ export class Sources {
     for (const file of files) {
       const { path } = file;
       const stored = this.#standIns(path);
-      const text = stored.size > 0 && !this.host.isFile(path) ? '' : (this.#text(file) ?? '');
+      const isAbsent = stored.size > 0 && !this.host.isFile(path);
+      const text = isAbsent ? '' : (this.#text(file, decodeLossily) ?? '');
       const winners = this.dotenvs.get(path) === 'stored' ? stored : undefined;
       for (const [name, value] of stored) {
         values.set(name, value);
@@ -120,11 +121,9 @@ export class Sources {
     return (this.dotenvs.has(path) ? this.host.stored?.values : undefined) ?? new Map();
   }
 
-  #text({ path, origin }: FileReference): string | undefined {
+  #text({ path, origin }: FileReference, decode = decodeText): string | undefined {
     try {
-      const text = this.#texts.get(path) ?? this.#read(path);
-      this.#texts.set(path, text);
-      return text;
+      return decode(this.#contents.getOrInsertComputed(path, () => this.#read(path)));
     } catch (error) {
       if (!isShoalError(error, 'invalidArgument')) throw error;
       const name = origin?.written ?? 'it';
@@ -133,8 +132,8 @@ export class Sources {
     }
   }
 
-  #read(path: string): string {
+  #read(path: string): Uint8Array {
     const bytes = this.host.read(path, fileBytesMax + 1);
-    return bytes.length > fileBytesMax ? refuse('it is larger than 1 MiB') : decodeText(bytes);
+    return bytes.length > fileBytesMax ? refuse('it is larger than 1 MiB') : bytes;
   }
 }

@@ -17,11 +17,11 @@ afterEach(async () => {
   await daemon[Symbol.asyncDispose]();
 });
 
-const utf16 = (text: string): Buffer => Buffer.from(`\uFEFF${text}\r\n`, 'utf16le');
+const windows = (text: string): Buffer => Buffer.from(`\uFEFF${text}\r\n`);
 const bodies = (route: string): unknown[] => daemon.seen(route).map(({ text }) => JSON.parse(text));
 
 test.each([[['--password-stdin']], [[]]])(
-  'registry login %j reads UTF-16 and refuses Latin-1',
+  'registry login %j reads a BOM and CRLF, and refuses Latin-1',
   async (flags) => {
     daemon.answer('POST /shoal/registries', { json: { Registry: 'r.test' } });
     const args = ['registry', 'login', '-u', 'me', ...flags, 'r.test'];
@@ -30,22 +30,22 @@ test.each([[['--password-stdin']], [[]]])(
       out: '',
       err: 'cannot read standard input: line 1 is not UTF-8; save it as UTF-8\n',
     });
-    expect(await runShoal(daemon.host, args, utf16('grüß'))).toMatchObject({ code: 0 });
+    expect(await runShoal(daemon.host, args, windows('grüß'))).toMatchObject({ code: 0 });
     expect(bodies('POST /shoal/registries')).toMatchObject([{ Password: 'grüß' }]);
   },
 );
 
 test('the content of a secret stays as it is', async () => {
   daemon.answer('POST /secrets/create', { json: { ID: 's1' } });
-  await runShoal(daemon.host, ['secret', 'create', 'key', '-\r'], utf16('grüß'));
-  const Data = utf16('grüß').toString('base64');
+  await runShoal(daemon.host, ['secret', 'create', 'key', '-\r'], windows('grüß'));
+  const Data = windows('grüß').toString('base64');
   expect(bodies('POST /secrets/create')).toMatchObject([{ Data }]);
 });
 
 test("variables and arguments lose a final CR, except in the container's command", async () => {
   daemon.answer('POST /services/create', { json: { ID: 's1' } });
   const args = 'service create -d --env-file - -e B -e C=3\r app:1\r tr -d \r'.split(' ');
-  expect(await runShoal(`${daemon.host}\r`, args, utf16('A=1'), { B: '\uFEFF2 \r' })).toEqual({
+  expect(await runShoal(`${daemon.host}\r`, args, windows('A=1'), { B: '\uFEFF2 \r' })).toEqual({
     code: 0,
     out: 's1\n',
     err: [

@@ -14,7 +14,7 @@ const sharedMin = 2;
 const envFileSection = [
   '## Input and output',
   '',
-  '- Text files and standard input are UTF-8 or UTF-16, with or without a byte order mark, and with LF, CRLF or CR. Other or mixed encodings are refused. Secrets and configs are stored as they are.',
+  '- Text files and standard input are UTF-8, with or without a byte order mark, and with LF, CRLF or CR. Other encodings are refused, except in the comments of the env files of a Compose project. Secrets and configs are stored as they are.',
   "- Arguments and variables must be UTF-8, and lose a byte order mark and a final carriage return. A container's command stays as typed.",
   '- A failed or short write exits with 1 and names the cause; a closed pipe exits with 1 silently. On a terminal, control characters appear as `\\u009b`.',
   '',

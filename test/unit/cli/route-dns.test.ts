@@ -19,7 +19,7 @@ test.each([
   'A_KEY=a#b=\nA_ID=007',
   '\uFEFF# keys\r\nexport A_KEY="a#b="\r\n\r\n  A_ID = \'007\' # mine\r\n',
   'A_KEY: a#b= \rA_ID=007\r',
-  Buffer.from('\uFEFFA_KEY=a#b=\r\nA_ID=007\r\n', 'utf16le'),
+  Buffer.from('\uFEFFA_KEY=a#b=\r\nA_ID=007\r\n'),
 ])('reads the credentials of file %#', async (content) => {
   expect(await variablesOf(content)).toEqual({ A_KEY: 'a#b=', A_ID: '007' });
 });

@@ -33,12 +33,29 @@ describe.each(sampleNames())('the sample %s', (name) => {
     await expect(text).toMatchFileSnapshot(join(samplesFolder, `${name}.model`));
   });
 
-  test.each<[string, (text: string) => Uint8Array]>([
-    ['a byte order mark and CRLF', (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`)],
-    ['UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
-  ])('loads the same with %s', (_, encode) => {
+  test('loads the same with a byte order mark and CRLF', () => {
+    const encode = (text: string) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`);
     const files = Object.entries(sample.files).map(([path, text]) => [path, encode(text)]);
     expect(load({ ...sample, files: Object.fromEntries(files) }).model).toEqual(load(sample).model);
+  });
+});
+
+describe('a .env in Latin-1', () => {
+  const withDotenv = (text: string) => ({
+    files: { 'compose.yaml': `${web}    hostname: \${A}\n`, '.env': Buffer.from(text, 'latin1') },
+  });
+
+  test.each(['# grüß\nA=a', 'A=a # café\n', 'A="a" # é'])(
+    'loads with the comment of %j',
+    (text) => {
+      expect(load(withDotenv(text)).model).toEqual(load(withDotenv('A=a')).model);
+    },
+  );
+
+  test.each(['B=grüß', "B='é'", 'B="a\né"'])('is refused for the value of %j', (line) => {
+    expect(loadSample(withDotenv(`A=a\n${line}\n`)).errors).toEqual([
+      expect.stringMatching(/\.env:2: B: the variable is not UTF-8; save the file as UTF-8$/),
+    ]);
   });
 });
 

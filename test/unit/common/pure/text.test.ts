@@ -1,4 +1,4 @@
-/** Shows that text reads the same however it was saved, and that ambiguous text is refused with its cause. */
+/** Shows that text reads the same however it was saved, and that another encoding is refused with its cause. */
 import { expect, test } from 'vitest';
 
 import { decodeSetting, decodeText, decodeValue } from '../../../../common/pure/text.ts';
@@ -15,10 +15,6 @@ test.each([
   ['CR CR LF', Buffer.from(clean.replaceAll('\n', '\r\r\n'))],
   ['a BOM and CRLF', Buffer.from(`\uFEFF${windows}`)],
   ['the BOM of a second file', Buffer.from(clean.replace('\n', '\n\uFEFF'))],
-  ['UTF-16 LE', utf16(`\uFEFF${windows}`)],
-  ['UTF-16 BE', utf16(`\uFEFF${windows}`).swap16()],
-  ['UTF-16 LE without a BOM', utf16(windows)],
-  ['UTF-16 BE without a BOM', utf16(clean).swap16()],
 ])('a file with %s reads like a clean one', (_, bytes) => {
   expect(decodeText(bytes)).toBe(clean);
 });
@@ -26,25 +22,17 @@ test.each([
 test.each(['', 'x', '密码\n', 'PS1=\u001B[1m$\t\n'])(
   '%j is read with and without a BOM',
   (text) => {
-    for (const bytes of [Buffer.from(text), Buffer.from(`\uFEFF${text}`), utf16(`\uFEFF${text}`)])
+    for (const bytes of [Buffer.from(text), Buffer.from(`\uFEFF${text}`)])
       expect(decodeText(bytes)).toBe(text);
   },
 );
 
 test.each([
   ['Latin-1', Buffer.from('a\r\n\rgrüß\nb', 'latin1'), 'line 3 is not UTF-8'],
-  ['UTF-32', Buffer.from('fffe000061000000', 'hex'), 'it is UTF-32'],
-  ['UTF-32 without a BOM', Buffer.from('6100000062000000', 'hex'), 'line 1 has a NUL byte'],
+  ['UTF-16', utf16(`\uFEFF${windows}`), 'line 1 has a NUL byte, as UTF-16'],
   ['a final NUL', Buffer.from('abc\0'), 'line 1 has a NUL byte'],
-  ['truncated UTF-16', utf16('\uFEFFabc').subarray(0, -1), 'is truncated'],
-  ['half a surrogate pair', utf16('\uFEFFa\n\uD83Db'), 'line 2 is not valid UTF-16'],
-  ['Cyrillic UTF-16 without a BOM', utf16('пароль'), 'UTF-16 without a byte order mark'],
+  ['Cyrillic UTF-16 without a BOM', utf16('пароль'), 'it is UTF-16 or binary data'],
   ['UTF-8, then UTF-16', Buffer.from([...Buffer.from('A=1\n'), ...utf16(windows)]), 'line 2'],
-  [
-    'UTF-16, then UTF-8',
-    Buffer.from([...utf16('\uFEFFA=1\n'), ...Buffer.from('B=2\n')]),
-    'ends in',
-  ],
 ])('%s is refused', (_, bytes, cause) => {
   expect(() => decodeText(bytes)).toThrow(refusal(cause));
 });

@@ -104,3 +104,8 @@ describe('a list of users', () => {
     expect(parseUserList(new TextEncoder().encode(text))).toContain(reason);
   });
 });
+
+it.each(['\uFEFFme:grüß\r\n', 'me:grüß'])('the stored list %j is read as UTF-16', (text) => {
+  for (const data of [Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()])
+    expect(parseUserList(data)).toMatchObject([{ name: 'me', password: 'grüß' }]);
+});

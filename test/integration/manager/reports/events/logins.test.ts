@@ -32,7 +32,7 @@ afterAll(() => {
 
 /** Writes a file as a Windows editor does. */
 function saved(name: string, text: string): string {
-  writeFileSync(path(name), `\uFEFF${text} \n`.replaceAll('\n', '\r\n'), 'utf16le');
+  writeFileSync(path(name), `\uFEFF${text} \n`.replaceAll('\n', '\r\n'));
   return path(name);
 }
 

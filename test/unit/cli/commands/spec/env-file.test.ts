@@ -17,8 +17,6 @@ test.each([
   ['a BOM and CRLF', Buffer.from(windows)],
   ['a BOM in the middle', Buffer.from(clean.replace('EMPTY', '\uFEFFEMPTY'))],
   ['spaces on empty lines and after a bare name', Buffer.from(`${clean.trimEnd()} \n \t\n`)],
-  ['UTF-16 LE', Buffer.from(windows, 'utf16le')],
-  ['UTF-16 BE', Buffer.from(windows, 'utf16le').swap16()],
 ])('a file with %s gives the same variables', (_, bytes) => {
   expect(parseEnvFile('app.env', bytes)).toEqual({ words, warnings: [] });
 });
