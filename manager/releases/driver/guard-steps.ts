@@ -15,7 +15,6 @@ import { shortList } from '../../../proto/http/doctor-report.ts';
 import { secretReads } from '../../controlapi/secrets/secret.ts';
 import { guardRoute } from '../../controlapi/services/route.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { keepsLabels } from '../../controlapi/validate/dormant-labels.ts';
 import { isKeptRoute, withRoutes } from '../../specs/kept-guards.ts';
 import { portsOf } from '../../specs/port-addresses.ts';
 import { whyPrivate } from '../../specs/private-ports.ts';
@@ -69,7 +68,8 @@ export function nextOpening(scope: Site): Draft | undefined {
     const held = withHeldGuards(view, release, part, wanted);
     const { spec } = row.current;
     // A change that a user has made since stays.
-    if (held !== wanted && keepsLabels(routeLabelsOf(spec, held), spec, held))
+    const isHeld = (name: string): boolean => spec.labels.get(name) === held.labels.get(name);
+    if (held !== wanted && routeLabelsOf(spec, held).every(isHeld))
       return routeChange(scope, row, withRoutesOf(spec, wanted));
   }
   return nextHandingOver(scope);

@@ -61,6 +61,8 @@ function prepare(key: string, example: string) {
 /** Releases the project on a cluster in this process, and returns the stored spec of `web`. */
 async function deploy(request) {
   const rig = new ReleasesRig();
+  // A login service refuses the probe.
+  rig.startProbe = () => ({ outcome: 401 });
   const body = JSON.stringify(request);
   // The client uploads the project's files before the release.
   for (const [, id] of body.matchAll(/"r[ow]:(\w{64}):/g)) {
