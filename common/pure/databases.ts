@@ -83,6 +83,12 @@ const usualPorts: Readonly<Record<string, readonly number[]>> = {
   Prometheus: [9090],
 };
 
+/** Names the database that almost every server on this port is, whatever its image is called. */
+export function databaseOnPort(port: number): string | undefined {
+  const distinctive = ['PostgreSQL', 'MySQL', 'MongoDB', 'Redis', 'SQL Server'];
+  return distinctive.find((database) => usualPorts[database]?.[0] === port);
+}
+
 /** A database's own ports: the usual ones, and those that its command or variables name, as `--port 6380` and `PGPORT=5433` do. */
 export function serverPorts(database: string, settings: readonly string[]): readonly number[] {
   const named = settings.join(' ').match(/(?<=(?:port(?:_number)?|(?:^|\s)-p)[ =]*)\d+/gi) ?? [];

@@ -40,7 +40,7 @@ export function unknownLabels(
   const own = knownLabels.filter(({ on }) => on === kind).map(({ name }) => name);
   const known = kind === 'service' ? [...serviceLabels.keys()] : own;
   return [...names]
-    .filter((name) => /^\s*shoal\./i.test(name) && !known.includes(plainLabel(name)))
+    .filter((name) => isMeantForShoal(name, known) && !known.includes(plainLabel(name)))
     .slice(0, warningsMax)
     .map((name) => name.slice(0, nameLengthMax))
     .map((label) => ({
@@ -49,13 +49,23 @@ export function unknownLabels(
     }));
 }
 
+/** True also for a known label with a misspelt prefix, such as `shaol.http.auth`. */
+function isMeantForShoal(name: string, known: readonly string[]): boolean {
+  const [prefix = '', ...rest] = name.trim().split('.');
+  if (prefix.toLowerCase() === 'shoal') return rest.length > 0;
+  return (
+    known.includes(plainLabel(['shoal', ...rest].join('.'))) &&
+    nearWord(prefix, ['shoal']) !== undefined
+  );
+}
+
 /** Says what to do about an unknown label. */
 function labelHint(name: string, known: readonly string[]): string {
   const other = knownLabels.find((one) => one.name === plainLabel(name));
   if (other !== undefined) return `it belongs on a ${other.on ?? 'service'}`;
   const route = /^shoal\.http\.([^.]+)\./.exec(name.toLowerCase())?.[1];
   const labels = known.map((one) => (isRouteLabel(one) ? routeLabel(one, route) : one));
-  const bare = (label: string): string => label.trim().slice('shoal.'.length);
+  const bare = (label: string): string => label.slice(label.indexOf('.') + 1).trim();
   const near = nearWord(bare(name), labels.map(bare));
   return near === undefined ? 'remove it' : `did you mean shoal.${near}?`;
 }

@@ -1,4 +1,5 @@
 import type { ByteStream, StreamOpener, StreamTarget } from '../../common/ports/streams.ts';
+import { removeKeepingGuards } from './services/guards.ts';
 import type { Calendar } from '../../common/pure/calendar.ts';
 import { attempt, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
@@ -65,7 +66,7 @@ import {
 } from './nodes/node.ts';
 import { checkContainersMayGo } from '../lifecycle/kept-database.ts';
 import { isDeployed } from '../specs/deployed.ts';
-import { filterServices, findService, removeServiceChange } from './services/service.ts';
+import { filterServices, findService } from './services/service.ts';
 import { checkNoUnreportedFork } from './services/forks.ts';
 import { admitService, type ServiceRequest } from './services/admission.ts';
 import { RemovalControl } from './nodes/removal-control.ts';
@@ -409,7 +410,7 @@ export class ControlApi implements ClusterApi {
     return submitAnyway(this.#parts, context, (view) => {
       const service = findService(view, ref);
       if (isDeployed(view, service.current.spec)) checkContainersMayGo(view, [service]);
-      return removeServiceChange(view, ref);
+      return removeKeepingGuards(view, service, ref);
     });
   }
 

@@ -1,7 +1,7 @@
 // Which guards a stack's routes have during a release, and after it has failed. A guard exists before what it guards, and outlasts it.
-import { routesOf } from '../../common/pure/service-routes.ts';
+import { restrictsAccess, routesOf } from '../../common/pure/service-routes.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';
-import { PartAction, type Release } from '../../proto/gen/objects.ts';
+import { PartAction, ReleaseState, type Release } from '../../proto/gen/objects.ts';
 import type { ForwardAuth, HttpRoute, ServiceSpec } from '../../proto/gen/specs.ts';
 import { asksLogin, isSameLogin, newLogins } from '../specs/forward-auth.ts';
 import { labelledRoutes, withGuardsOf, withRoutes } from '../specs/kept-guards.ts';
@@ -41,21 +41,27 @@ export function loginsInUse(view: StoreView, stack: string): LoginTest {
 }
 
 /**
- * Gives an earlier spec the guards that the release adds or changes. A login replaces another only if it passes `isReady`.
+ * Gives an earlier spec the guards that the release adds or changes, also for a path that no other service has or is about to get.
+ * A login replaces another only if it passes `isReady`.
  *
- * @param beside see `withGuardsOf`
+ * @param others the services beside it. By default those that exist, and while the release runs those that it is to write
  */
 export function withNewGuards(
   view: StoreView,
   release: Release,
   spec: ServiceSpec,
-  { isReady, beside }: { readonly isReady: LoginTest; readonly beside?: readonly ServiceSpec[] },
+  { isReady, others }: { readonly isReady: LoginTest; readonly others?: readonly ServiceSpec[] },
 ): ServiceSpec {
-  if (spec.route === undefined) return spec;
-  return withGuardsOf(spec, wantedSpecs(view, release), {
+  const wanted = spec.route ? wantedSpecs(view, release) : [];
+  if (!wanted.flatMap(routesOf).some(restrictsAccess)) return spec;
+  const beside = others ?? [
+    ...view.servicesWithRoutes().map(({ current }) => current.spec),
+    ...(release.state === ReleaseState.releaseRunning ? wanted : []),
+  ];
+  return withGuardsOf(spec, wanted, {
     replaces: ({ name }, { guards }) =>
       name !== 'login' || guards?.forwardAuth === undefined || isReady(guards.forwardAuth),
-    beside: beside?.filter(({ name }) => name !== spec.name).flatMap(routesOf),
+    beside: beside.filter(({ name }) => name !== spec.name).flatMap(routesOf),
   });
 }
 
@@ -97,7 +103,7 @@ export function specsAfterFailure(
   const isReady = loginsInUse(view, stack);
   return beside.map((restored) => ({
     restored,
-    kept: withNewGuards(view, release, restored, { isReady, beside }),
+    kept: withNewGuards(view, release, restored, { isReady, others: beside }),
   }));
 }
 

@@ -1,5 +1,5 @@
 // A private port leads to a database or around a route's guards. A deploy closes it, and no rollback reopens it.
-import { serverOfImage, serverPorts } from '../../common/pure/databases.ts';
+import { databaseOnPort, serverOfImage, serverPorts } from '../../common/pure/databases.ts';
 import { clusterOnly, everyAddress } from '../../common/pure/port-addresses.ts';
 import { restrictsAccess, routesOf } from '../../common/pure/service-routes.ts';
 import { PortProtocol, type PortConfig, type ServiceSpec } from '../../proto/gen/specs.ts';
@@ -13,6 +13,8 @@ export function whyPrivate(spec: ServiceSpec, port: PortConfig): string | undefi
   const database = serverOfImage(image, words);
   if (database && serverPorts(database, [...words, ...env]).includes(port.targetPort))
     return `leads to ${database}`;
+  const usual = databaseOnPort(port.targetPort);
+  if (usual) return `leads to the usual port of ${usual}`;
   const isGuarded = routesOf(spec).some(
     (route) => route.port === port.targetPort && restrictsAccess(route),
   );

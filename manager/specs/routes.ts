@@ -58,14 +58,14 @@ export function routeOwner(view: StoreView, host: string, path: string): string 
 }
 
 /**
- * Returns a service's routes with only the hosts that it has claimed, and without those that have lost all. An automatic rollback can restore a
- * host that another service has taken in the meantime, and a renamed service starts before it gets its hosts.
+ * Returns a service's routes with only the hosts that it has claimed. An automatic rollback can restore a host that another service has taken
+ * in the meantime, and a renamed service starts before it gets its hosts. A route without hosts still serves forward auth.
  */
 export function servedRoutes(view: StoreView, { id, current }: ServiceRow): Routes {
-  return routesOf(current.spec).flatMap((route) => {
-    const hosts = route.hosts.filter((host) => routeOwner(view, host, route.path) === id);
-    return hosts.length === 0 && route.hosts.length > 0 ? [] : { ...route, hosts };
-  });
+  return routesOf(current.spec).map((route) => ({
+    ...route,
+    hosts: route.hosts.filter((host) => routeOwner(view, host, route.path) === id),
+  }));
 }
 
 export function namedRoute(view: StoreView, id: string, name: string): HttpRoute | undefined {

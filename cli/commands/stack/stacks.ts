@@ -79,7 +79,7 @@ export async function runStackRollback(
   const data = plan.Data
     ? `the data returns to before release ${plan.Data.Before} (${humanAgo(parseRfc3339(plan.Data.Time) ?? 0, context.clock.wallMs())})`
     : 'data is not rolled back';
-  const text = `${renderPlan(plan, 'not part of that release; it keeps its current version')}! ${data}, and no job runs\n`;
+  const text = `${renderPlan(plan, 'it keeps its current version')}! ${data}, and no job runs\n`;
   await printPlan(context, { json: plan, text, flags }, signal);
   const Answers = await acceptPlan(context, { plan, flags }, signal);
   if (Answers === undefined) return;

@@ -27,7 +27,8 @@ import { withOperatorVolumes } from './operator-volumes.ts';
 import { keepingAddresses, portAddressWarnings } from './port-addresses.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
 import { withRollout } from './rollout.ts';
-import { admitLostGuards, checkLogins, guardRoute, withRoute } from './route.ts';
+import { admitGuards } from './guards.ts';
+import { checkLogins, guardRoute, withRoute } from './route.ts';
 import { scalingWarnings, withScaling } from './scaling.ts';
 import { shareWarnings, withShareAuthor, withShares } from './shares.ts';
 import { withTrees, type TreeAdmission } from './trees.ts';
@@ -131,7 +132,7 @@ export function admitService(
     result: [
       ...dataWarnings,
       ...(isAlone && !isBack && before ? forcedPinWarnings(view, spec, before) : []),
-      ...(isAlone && !isBack && before ? admitLostGuards(view, before, spec) : []),
+      ...(isAlone && !isBack ? admitGuards(view, spec, before) : []),
       ...serviceLabelWarnings(spec),
       ...(isAlone ? privatePortWarnings(spec) : []),
       ...(row ? [] : newJobWarnings(spec)),

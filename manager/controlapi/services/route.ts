@@ -4,7 +4,6 @@ import {
   LoginLabel,
   GuardLabel,
   labelError,
-  OpenLabel,
   ProbeLabel,
   RouteLabel,
   RuleLabel,
@@ -38,8 +37,6 @@ import { ruleLabelsOf } from '../../specs/rule-labels.ts';
 import { checkRedirectLoops } from '../../specs/redirect-loops.ts';
 import { isKeptRoute } from '../../specs/kept-guards.ts';
 import { stackOf } from '../../specs/stack.ts';
-import { isOpenOnPurpose } from '../../specs/access-guards.ts';
-import { lostGuardsText, opens, successions } from '../../specs/lost-guards.ts';
 import { clearPasswordFault, withUnnamedTls } from '../../specs/unnamed-tls.ts';
 import { newLogins, loginService, loginFault } from '../../specs/forward-auth.ts';
 
@@ -137,23 +134,6 @@ export function newPasswordFault(
 ): string | undefined {
   const isKept = before && keepsLabels(routeLabelsOf(spec, before), spec, before);
   return isKept && clearPasswordFault(stored, before) ? undefined : clearPasswordFault(view, spec);
-}
-
-/**
- * Returns a warning for each protection that the update of a single service removes. Docker's clients cannot answer a question.
- *
- * @throws ShoalError `invalidSpec {field}` if the update lets more visitors in, and the route does not say that it is open
- */
-export function admitLostGuards(view: StoreView, before: ServiceSpec, spec: ServiceSpec): string[] {
-  const texts = successions(before, spec).flatMap(([was, is]) => {
-    const text = lostGuardsText(was, is);
-    if (opens([was, is]) && !isOpenOnPurpose(spec, is) && hasFeature(view, 'openRoutes'))
-      throw labelError(
-        `this update ${text}. If that is on purpose, add the label ${routeLabel(OpenLabel.open, is.name)}=true`,
-      );
-    return text ? `this ${text}` : [];
-  });
-  return [...new Set(texts)];
 }
 
 /**

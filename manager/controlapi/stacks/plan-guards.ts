@@ -1,14 +1,7 @@
 // Asks before a release lets more visitors in, and warns when it removes another protection.
 import { routesOf } from '../../../common/pure/service-routes.ts';
-import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
-import {
-  accessGuards,
-  addressText,
-  guardOf,
-  isOpenOnPurpose,
-  pageHosts,
-  routeLookup,
-} from '../../specs/access-guards.ts';
+import type { HttpRoute } from '../../../proto/gen/specs.ts';
+import { bypassesOf } from '../../specs/guard-bypasses.ts';
 import {
   continuedRoutes,
   lostGuardsText,
@@ -35,31 +28,20 @@ export function checkGuards(
     const textsOf = (some: typeof own): string[] => [
       ...new Set(some.flatMap(([was, is]) => lostGuardsText(was, is) ?? [])),
     ];
-    const known = row ? bypasses(row.current.spec, before) : [];
-    const all = bypasses(spec, after);
+    const known = bypassesOf(row?.current.spec, before).map(({ text }) => text);
+    const all = bypassesOf(spec, after).map(({ text }) => text);
     const added = kind === 'deploy' ? all.filter((text) => !known.includes(text)) : [];
-    const opened = [...textsOf(own.filter(opens)).map((text) => `This release ${text}`), ...added];
+    const advised = (text: string): string =>
+      `${text}: guard it too, or set "open: true" in its route`;
+    const opened = [
+      ...textsOf(own.filter(opens)).map((text) => `This release ${text}`),
+      ...added.map(advised),
+    ];
     if (opened.length > 0) draft.ask(`open/${Service}`, `${opened.join('. ')}.`);
     const notes = [
       ...textsOf(own.filter((pair) => !opens(pair))).map((text) => `this ${text}`),
-      ...all.filter((text) => !added.includes(text)),
+      ...all.filter((text) => !added.includes(text)).map(advised),
     ];
     draft.warnings.push(...notes.map((Message) => ({ Service, Message })));
   }
-}
-
-/** Names each address at which a route without guards leads to the pages that another route of the service guards. */
-function bypasses(spec: ServiceSpec, all: readonly HttpRoute[]): readonly string[] {
-  const isGuarded = (route: HttpRoute): boolean => accessGuards.some((one) => guardOf(route, one));
-  const routes = routesOf(spec).filter(({ stripPath }) => !stripPath);
-  const open = routes.filter((route) => !isGuarded(route) && !isOpenOnPurpose(spec, route));
-  const routeAt = routeLookup(all);
-  return routes.filter(isGuarded).flatMap(({ hosts, port, path }) => {
-    const host = open
-      .filter((route) => route.port === port)
-      .flatMap((route) => pageHosts(route).filter((one) => routeAt(one, path) === route))[0];
-    return host === undefined
-      ? []
-      : `${addressText(host, path)} leads to the pages of ${addressText(hosts[0], path)} without their guard: guard it too, or set "open: true" in its route`;
-  });
 }

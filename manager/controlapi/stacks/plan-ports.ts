@@ -38,7 +38,8 @@ export function withPlannedPorts(draft: PlanDraft, name: string, given: ServiceS
     const today = now ?? published.find((one) => one.publishedPort > 0 && isSamePort(one, port));
     const chosen = isKept ? kept : [clusterOnly];
     if (today?.addresses.length === 0) closing.push(port);
-    else noteClosed(draft, name, port, `${why ? `${why}, so it is` : 'stays'} ${openOn(chosen)}`);
+    else if (!why) noteClosed(draft, name, port, `stays ${openOn(chosen)}`);
+    else if (!isKept) noteClosed(draft, name, port, `${why}, so it is ${openOn(chosen)}`);
     return chosen;
   });
   if (closing.length > 0) {

@@ -59,7 +59,7 @@ export function withPresentGuards(
   const keptGuards =
     names.length === 0
       ? undefined
-      : `the rollback keeps ${shortList(what)}. To undo that too, run "${openingCommand(draft.stack, target.number, names)}"`;
+      : `the rollback keeps ${shortList(what)}. For the earlier guards, run "${openingCommand(draft.stack, target.number, names)}"`;
   const spared = [
     ...goal.spared,
     ...logins.map(({ name }) => name),

@@ -2,6 +2,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { VerbLabel } from '../../../common/pure/labels.ts';
 import type { CommandStep, StackCommand } from '../../../proto/gen/objects.ts';
+import { removeKeepingGuards } from '../../controlapi/services/guards.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { updateWrite } from '../../controlapi/services/update.ts';
 import { serviceUpdateReason } from '../../reports/timeline/reasons.ts';
@@ -106,7 +107,7 @@ function removal(
   { rest, nowMs }: { readonly rest: StackCommand; readonly nowMs: number },
   service?: ServiceRow,
 ): Draft {
-  const change = service ? removeServiceChange(view, service.id) : noChange;
+  const change = service ? removeKeepingGuards(view, service) : noChange;
   const isLast =
     rest.steps.length === 0 &&
     servicesOfStack(view, stack.id).every(({ id }) => id === service?.id);

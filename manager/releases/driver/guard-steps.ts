@@ -13,6 +13,7 @@ import {
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { secretReads } from '../../controlapi/secrets/secret.ts';
+import { serviceNamed } from '../../controlapi/services/service.ts';
 import { guardRoute } from '../../controlapi/services/route.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { isKeptRoute, withRoutes } from '../../specs/kept-guards.ts';
@@ -93,10 +94,9 @@ export function nextCovering(view: StoreView, stack: StackRow): Draft | undefine
   const release = latestRelease(stack);
   if (!release || release.state === ReleaseState.releaseSucceeded) return undefined;
   if (partsOf(view, release).length === 0) return undefined;
-  const beside = view.servicesWithRoutes().map(({ current }) => current.spec);
   const isReady = loginsInUse(view, stack.id);
   return firstChange({ view, stack, release }, servicesOfStack(view, stack.id), (spec) =>
-    withNewGuards(view, release, spec, { isReady, beside }),
+    withNewGuards(view, release, spec, { isReady }),
   );
 }
 
@@ -161,7 +161,11 @@ export function withKeptGuards(
       return !row || !view.tasksOfService(row.id).some(servesTraffic);
     });
   const bypass = sites
-    .flatMap(({ kept }) => portsOf(kept).filter((port) => whyPrivate(kept, port)))
+    .flatMap(({ kept }) =>
+      portsOf(serviceNamed(view, kept.name)?.current.spec ?? kept).filter((port) =>
+        whyPrivate(kept, port),
+      ),
+    )
     .find(({ addresses }) => addresses.length === 0);
   const names = sites.map(({ kept }) => shortName(stack.id, kept));
   const back = currentRelease(stack)?.number;
@@ -171,7 +175,7 @@ export function withKeptGuards(
     bypass
       ? `, but port ${bypass.publishedPort || bypass.targetPort} is still open to everyone`
       : '',
-    back ? ` (to undo that, run "${openingCommand(stack.id, back, names)}")` : '',
+    back ? ` (for the earlier guards, run "${openingCommand(stack.id, back, names)}")` : '',
   ].join('');
   // The cause may quote a task's output, which must come last.
   const cause = changedNothing(failure.cause)

@@ -110,7 +110,10 @@ function loginSteps(cluster: Cluster): void {
       { path: '/admin', forward_auth: `${name}:4180/` },
       { depends_on: { migrate: { condition: 'service_completed_successfully' } } },
     ),
-    [name]: login(`--skip-auth-route=^/admin/public ${flags ?? ''}`),
+    [name]: {
+      ...login(`--skip-auth-route=^/admin/public ${flags ?? ''}`),
+      'x-shoal': { route: { host: 'club.test', path: '/oauth2', port: 4180, tls: 'off' } },
+    },
   });
 
   test('a guarded path answers 503 while its service waits for a migration', slow, async () => {

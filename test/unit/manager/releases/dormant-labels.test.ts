@@ -127,6 +127,11 @@ test('an unknown label is refused when it is new, and a stored one blocks no rel
   expect(rig.named('web').current.spec.labels.has('shoal.http.auht')).toBe(true);
 });
 
+test('a known label with a misspelt prefix is refused', async () => {
+  const { Errors } = await new ReleasesRig().plan(site({ 'shaol.http.allow': '::1' }));
+  expect(Errors).toMatchObject([{ Message: expect.stringContaining('mean shoal.http.allow?') }]);
+});
+
 test('a new guard with a mistyped route name is refused', async () => {
   const services = site({ 'shoal.http.admn.allow': '10.0.0.0/8' });
   expect((await new ReleasesRig().plan(services)).Errors).toMatchObject([

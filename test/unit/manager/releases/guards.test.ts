@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest';
 
 import { routesOf } from '../../../../common/pure/service-routes.ts';
+import { endpointSetOf } from '../../../../manager/agents/dispatcher/endpoint-set.ts';
 import { reservedRoutes } from '../../../../manager/releases/reserved-routes.ts';
 import { routeLookup } from '../../../../manager/specs/access-guards.ts';
 import { parseRoutes } from '../../../../manager/specs/route-labels.ts';
 import { servedRoutes } from '../../../../manager/specs/routes.ts';
-import { servesTraffic } from '../../../../manager/specs/serving.ts';
 import { Table } from '../../../../proto/gen/objects.ts';
 import { RouteTls, UpdateFailureAction } from '../../../../proto/gen/specs.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
@@ -59,7 +59,8 @@ class Rig extends ReleasesRig {
     const users = Buffer.from(this.view.row(Table.secrets, authSecretId)?.content.data ?? []);
     const login = forwardAuth?.service.replace('shop_', '');
     const row = login && this.named(login);
-    const isUp = row && this.view.tasksOfService(row.id).some(servesTraffic);
+    const set = row && endpointSetOf(this.view, row.id, 0);
+    const isUp = routesOf(set).some(({ port }) => port === 4180) && set.endpoints.length > 0;
     const guards = [...(users.toString().match(/^\w+/gm) ?? []), ...ranges];
     if (login) guards.push(isUp ? login : `${login} (down)`);
     return guards.join(' ') || 'open';
@@ -147,7 +148,7 @@ describe.each([false, true])('a failed release (the leader changes at each step:
     const rig = await failing(behindGate, [next, accepting()]);
     expect(rig.seen).toEqual({ 'a.test/': ['gate', 'door'] });
     expect(rig.running()).toEqual(['door door:1', 'web web:1']);
-    expect(servedRoutes(rig.view, rig.named('door'))).toHaveLength(1);
+    expect(servedRoutes(rig.view, rig.named('door'))).toMatchObject([{ hosts: ['a.test'] }]);
   });
 
   test.each(['login:crash', 'login:open'])('does not move the login to %s', async (image) => {
@@ -202,7 +203,19 @@ describe.each([false, true])('a failed release (the leader changes at each step:
     rig.watch('a.test/admin');
     await rig.deploy({ admin: { ...admin, image: 'web:1' } });
     expect(rig.seen['a.test/admin']).not.toContain('open');
-    expect(servedRoutes(rig.view, rig.named('admin'))).toHaveLength(1);
+    expect(servedRoutes(rig.view, rig.named('admin'))).toMatchObject([{ hosts: ['a.test'] }]);
+  });
+
+  test('serves a second route of the site throughout, and does not call a closed port open', async () => {
+    const ports = [{ target: 80, published: '8080' }];
+    const next = { web: routed([{}, { path: '/admin', allow }], { ...crash, ports }) };
+    const rig = await failing(
+      [{ web: routed({}, { ports }) }],
+      [next, accepting('close/web')],
+      'a.test/admin',
+    );
+    expect(rig.seen['a.test/admin']).toEqual([allow]);
+    expect(rig.cause).not.toContain('still open');
   });
 
   test('guards only the host that it was to guard', async () => {
@@ -414,5 +427,26 @@ describe('a single service', () => {
     await expect(rig.updateWeb(without([]))).rejects.toThrow('add the label shoal.http.open=true');
     await rig.updateWeb(without([['shoal.http.open', 'true']]));
     expect(rig.at()).toBe('open');
+    await rig.updateWeb((spec) => ({ labels: withAllow(spec) }));
+    await expect(rig.updateWeb(without([]))).rejects.toThrow('in an update of its own');
+  });
+
+  test('gets no further host that leads around a guard', async () => {
+    const rig = new Rig();
+    await rig.deploy({ web: routed([{}, { path: '/admin', allow }]) });
+    const more = ({ labels }) => ({
+      labels: new Map(labels).set('shoal.http.host', 'a.test,b.test'),
+    });
+    await expect(rig.updateWeb(more)).rejects.toThrow('b.test/admin leads to the pages of');
+  });
+
+  test.each([
+    ['web:1', allow],
+    ['other:1', 'open'],
+  ])('of the image %s leaves its path %s when it is removed', async (image, left) => {
+    const rig = new Rig();
+    await rig.deploy({ web: routed({}), admin: routed({ path: '/admin', allow }, { image }) });
+    await rig.api.removeService(context, 'shop_admin');
+    expect([rig.at(), rig.at('a.test/admin')]).toEqual(['open', left]);
   });
 });
