@@ -540,7 +540,7 @@ describe('history and removal', () => {
     "gives a route's %s the project's own secret, and keeps that for a rollback",
     async (key, idOf) => {
       const rig = new ReleasesRig();
-      const route = { host: 'shop.example.com', port: 80, [key]: 'secret:key' };
+      const route = { host: 'shop.example.com', port: 80, tls: 'off', [key]: 'secret:key' };
       const deploy = (content) => rig.deploy({ web: { 'x-shoal': { route } } }, secrets(content));
       const served = () => {
         const id = idOf(rig.named('web').current.spec.route);
