@@ -8,7 +8,8 @@ import { calmOptions } from './runner/options.ts';
 import { runSeed } from './runner/run-seed.ts';
 import type { World } from './world.ts';
 
-const request = 'GET / HTTP/1.1\r\nHost: shop.test\r\nConnection: close\r\n\r\n';
+const request =
+  'GET / HTTP/1.1\r\nHost: shop.test\r\nCookie: session=ann\r\nConnection: close\r\n\r\n';
 const program = (environment: object) => ({ image: 'site:1', restart: 'always', environment });
 const site = (VERSION: number, keys = {}, DEFECT = '') => ({
   ...program({ VERSION, DEFECT, START_SECONDS: 3 }),
@@ -71,7 +72,7 @@ async function behindLogin(world: World): Promise<void> {
   expect(await admittedDuring(failAll)).toEqual(['refused']);
   await world.sleep(120_000);
   expect(await pagesDuring()).toEqual(['refused']);
-  expect(await pagesDuring(() => deploy(2, ''))).toEqual(['refused', 'version 2']);
+  expect(await pagesDuring(() => deploy(2, 'ann'))).toEqual(['refused', 'version 2']);
 }
 
 async function inMaintenance(world: World): Promise<void> {

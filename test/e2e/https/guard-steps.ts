@@ -99,6 +99,22 @@ function passwordSteps(cluster: Cluster): void {
     expect(opened).toMatchObject({ code: 0 });
     await expect.poll(() => status(), patiently).toBe('200');
   });
+
+  test(
+    "a password without tls is refused, unless it can use the host's certificate",
+    slow,
+    async () => {
+      const docs = {
+        image: cluster.bed.image,
+        'x-shoal': { route: { host: 'club.test', path: '/docs', port: 80, auth } },
+      };
+      const refused = await deploy({ web: site(), docs });
+      expect(refused).toMatchObject({ code: 1, text: expect.stringContaining('over plain HTTP') });
+      expect(await deploy({ web: site({ tls: 'internal' }), docs })).toMatchObject({ code: 0 });
+      expect(await status('/docs')).toBe('308');
+      expect(await deploy({ web: site() }, '', '--accept', 'open/web')).toMatchObject({ code: 0 });
+    },
+  );
 }
 
 function loginSteps(cluster: Cluster): void {
