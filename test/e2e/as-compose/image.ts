@@ -13,8 +13,8 @@ const programs = {
   // ask NAME[:PORT]... prints each server's word.
   ask: `for to; do
       case $to in *:*) port=\${to#*:};; *) port=80;; esac
-      echo "ask $to=$(timeout 2 nc "\${to%:*}" $port -e sh -c 'cat >&3' 3>&1 2>/dev/null)"
-    done`,
+      echo "ask $to=$(timeout 2 nc "\${to%:*}" $port -e sh -c 'cat >&3' 3>&1)"
+    done 2>/dev/null`,
   // show PATH... prints owner, mode, access and content of everything below the paths.
   show: `find "$@" 2>/dev/null | while read -r path; do
       stat -c "owner %n=%u:%g\nmode %n=%A" "$path"
