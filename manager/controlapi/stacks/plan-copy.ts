@@ -57,6 +57,14 @@ export function planCopy(draft: PlanDraft, project: Project): void {
   );
 }
 
+/** True unless the plan changes what the copy may do. A copy of 0.7.0 that nobody can visit needs no release to close it. */
+export function isSameCopy({ copy, stack }: PlanDraft, stored: StoreView): boolean {
+  const old = copyOf(stored, stack);
+  if (copy === undefined) return true;
+  const closes = copy.isClosed !== old?.isClosed && servicesOfStack(stored, stack).some(isVisited);
+  return copy.allowed.length === old?.allowed.length && !closes;
+}
+
 function isVisited({ current: { spec } }: ServiceRow): boolean {
   return !routesOf(spec).every(restrictsAccess) || portsOf(spec).length > 0;
 }

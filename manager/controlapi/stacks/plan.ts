@@ -57,7 +57,7 @@ import {
 } from './plan-standbys.ts';
 import { admitVariables, checkVariableChanges } from '../variables/plan-variables.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
-import { copyOf } from '../../specs/stack-copy.ts';
+import { isSameCopy } from './plan-copy.ts';
 import { portsOf } from '../../specs/port-addresses.ts';
 import { whyPrivate } from '../../specs/private-ports.ts';
 import { withPlannedPorts } from './plan-ports.ts';
@@ -288,12 +288,10 @@ function planServices(
 /** True if the stack's current release has all that the plan would store besides the specs. */
 function isRecorded(context: PlanContext, members: readonly ServicePlan[]): boolean {
   const { draft, stored } = context;
-  const { copy } = draft;
-  const old = copyOf(stored, draft.stack);
   return (
     hasRecordedOrder(context, members) &&
     hasTriedLogins(draft, stored, members) &&
-    (!copy || (copy.allowed.length === old?.allowed.length && copy.isClosed === old.isClosed)) &&
+    isSameCopy(draft, stored) &&
     draft.errors.length + draft.creates.length === 0 &&
     currentRelease(stored.row(Table.stacks, draft.stack)) !== undefined
   );
