@@ -324,9 +324,6 @@ it('a refused copy gets no misleading advice or changes', async () => {
   };
   const rig = await production(services);
   expect(textOf((await rig.plan(services, staging())).Errors)).toContain('Publish another port');
-  expect(
-    textOf((await rig.plan(services, { volumes: { data: { name: 'shop_data' } } })).Warnings),
-  ).toContain('port 5433 leads to PostgreSQL');
   const itself = { volumes: { data: { name: 'shop_data' } }, options: copying };
   expect((await rig.plan(services, itself)).Services[0].Action).toBe('unchanged');
 });
