@@ -34,7 +34,7 @@ describe('shoal.ports.address', () => {
     const rig = new ReleasesRig();
     const dynamic = port('127.0.0.1', { published: '', protocol: 'udp' });
     const ofHost = port('192.0.2.1', { published: '81', mode: 'host' });
-    const open = port(undefined, { published: '80' });
+    const open = port(undefined, { published: '80', target: 80 });
     await rig.deploy({ db: { ports: [port('127.0.0.1'), port('::1'), dynamic, ofHost, open] } });
     expect(setOf(rig, 'db')).toMatchObject({
       ports: [{ publishedPort: 80 }],
