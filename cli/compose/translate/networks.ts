@@ -152,7 +152,7 @@ export function translatePorts({ service, place, labels }: ServiceScope): JsonRe
     TargetPort: port.target,
     PublishedPort: port.published ? Number(port.published) : undefined,
     PublishMode: port.mode ?? 'ingress',
-    // An older daemon ignores this field, but would refuse the address in the label.
+    // A daemon of 0.7.0 ignores this field, but would refuse the address in the label.
     Addresses: port.host_ip && addresses.has('') ? [everyAddress] : undefined,
   }));
 }

@@ -24,7 +24,7 @@ export function planNames(
 
 /**
  * Takes the aliases of other services' links from their target, because those services resolve them alone.
- * An alias stays for an older node, on a local network, and if its removal would restart the target.
+ * An alias stays for a node of 0.7.0, on a local network, and if its removal would restart the target.
  */
 export function withoutLinkAliases(
   view: StoreView,

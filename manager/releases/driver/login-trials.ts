@@ -16,7 +16,7 @@ import { dependenciesOf } from '../kept-logins.ts';
 import { faultWith, isSettled, type PartProgress, type ReleaseEvidence } from '../progress.ts';
 import type { Scope } from './steps.ts';
 
-/** A login service that is up may be silent, or answer with errors, for this long. */
+/** A login service may be silent, or answer with errors, for this long. While no node reports a probe, only the release's timeout applies. */
 const patienceMs = 30_000;
 
 interface Subject {
@@ -39,9 +39,11 @@ export interface OpenLogin {
 
 interface Trial {
   readonly calls: RouteTrial;
-  readonly sinceMs: number;
   /** 0 without a response. */
   status: number;
+  /** When a node first reported a probe, and for how long nodes have reported them since. */
+  firstMs?: number;
+  forMs: number;
 }
 
 /** The trials of one release, on the monotonic clock. A new leader repeats them. */
@@ -85,10 +87,10 @@ export class LoginTrials {
     if (isAsleep(target) || isTurnedOff(target)) return undefined;
     const trial = this.#trials.getOrInsertComputed(`${part.spec.name}/${route.name}`, () => ({
       calls: new RouteTrial(loginProbe(route, login, target.current.spec), this.#start),
-      sinceMs: nowMs,
       status: 0,
+      forMs: 0,
     }));
-    // An older node's probe does not name the path, which some login services answer with an error.
+    // A cluster with a manager of 0.7.0 refuses `open: true`, which is the remedy.
     const isStrict = hasFeature(view, 'openRoutes');
     const acceptsErrors = !isStrict || probeOf(route, spec) === undefined;
     const isAnswer = (status: number): boolean =>
@@ -96,11 +98,16 @@ export class LoginTrials {
     if (!isAnswer(trial.status)) {
       trial.calls.status = undefined;
       trial.calls.poll(view, target, nowMs, true);
-      trial.status = trial.calls.status ?? trial.status;
+      const reported = trial.calls.status as number | undefined;
+      if (reported !== undefined) {
+        trial.status = reported;
+        trial.firstMs ??= nowMs;
+        trial.forMs = nowMs - trial.firstMs;
+      }
     }
-    const { status, sinceMs } = trial;
+    const { status, forMs } = trial;
     if (!isAnswer(status))
-      return against(subject, nowMs - sinceMs < patienceMs ? 'unready' : 'fatal', status);
+      return against(subject, forMs < patienceMs ? 'unready' : 'fatal', status);
     if (status >= 300 || isOpenOnPurpose(spec, route) || !isStrict) return undefined;
     const cause = `the login service ${login.service} admits everyone to ${routeTitle(route.name)} of ${part.spec.name}: it has answered GET ${login.path} without credentials with status ${status}. Check forward_auth, or set "open: true" in the route if ${route.path} is open on purpose`;
     return { kind: 'fatal', fault: faultWith(part.spec.name, cause) };

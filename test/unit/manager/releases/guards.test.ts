@@ -336,6 +336,16 @@ describe('a release', () => {
     expect([rig.at(), (await rig.plan(...next)).Unchanged]).toEqual(['ann', true]);
   });
 
+  test("does not blame a login service for its node's silence", async () => {
+    const rig = new Rig();
+    const call = { outcome: 'pending' };
+    rig.startProbe = (_node, { probe }) => (probe.port === 4180 ? call : { outcome: 200 });
+    const started = await rig.start({ web: routed(asking('gate')), gate: {} });
+    rig.run(90_000);
+    call.outcome = 401;
+    expect((await rig.finish(started)).State).toBe('succeeded');
+  });
+
   test('does not wait for a login service that depends on the site', async () => {
     const next = { web: routed(asking('gate')), gate: { depends_on: { web: {} } } };
     expect((await new Rig().deploy(next)).State).toBe('succeeded');
