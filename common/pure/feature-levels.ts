@@ -64,6 +64,16 @@ export const levels: readonly Level[] = [
   },
 ];
 
+/** The level of the last release. No node or client of an earlier one is served, and no running cluster has a lower level. */
+export const floorLevel = 7;
+
+export const floorRelease = '0.7.0';
+
+/** The refusal of a node that is older than the last release, with both ways to upgrade it. */
+export function belowFloor(subject: string): string {
+  return `${subject} runs a release of Shoal before ${floorRelease}: upgrade every node to ${floorRelease} first, or stop the daemons of all nodes, install the new release on each, and start them again (containers keep running)`;
+}
+
 /** The level that introduced each feature. Code gates a feature by its name here, never by a number. */
 export const featureLevel = {
   /** Everything that the first release stores. */
