@@ -6,8 +6,6 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const home = 'docs/.vitepress/home.md';
-/** Shoal 0.2.0 prints the path of this stub, which only points to the guide. */
-const stub = 'docs/dashboard.md';
 
 /** Matches code as well, so that what looks like a link inside it is passed over. */
 const codeOrLink = /^ *```[^]*?^ *```$|`[^`\n]*`|\]\(([^)\s#:]+)(#[^)\s]*)?\)/gm;
@@ -27,7 +25,7 @@ export function stagePages(folder: string): Map<string, string> {
   const manual = fs
     .globSync('docs/**/*.md', { cwd: root, exclude: (path) => path.endsWith('node_modules') })
     .toSorted();
-  const sources = new Set([home, ...manual.filter((path) => path !== stub), 'CHANGELOG.md']);
+  const sources = new Set([home, ...manual, 'CHANGELOG.md']);
   const pages = new Map<string, string>();
   const write = (path: string, content: string | Buffer): void => {
     fs.mkdirSync(dirname(join(folder, path)), { recursive: true });

@@ -23,7 +23,7 @@ function anchorsOf(page: string): readonly string[] {
 }
 
 /** The pages that messages of past releases name. */
-const releasedLinks = ['docs/dashboard.md', 'docs/guides/dashboard.md', 'docs/start/install.md'];
+const releasedLinks = ['docs/guides/dashboard.md', 'docs/start/install.md'];
 
 describe('docs', () => {
   test('every page and section that a release or the source names exists', () => {

@@ -26,7 +26,7 @@ const repeatWeight = 0.75;
 
 /** Puts guides before the reference, and both before what is written for contributors. */
 function weightOfPage(page: string): number {
-  if (/\/(tutorial|upgrading-older)\.html$|\/recipes\/[^/]+$/.test(page)) return 0.85;
+  if (/\/tutorial\.html$|\/recipes\/[^/]+$/.test(page)) return 0.85;
   if (/\/(start|guides)\/[^/]+$|\/repository\/README\.html$/.test(page)) return 1;
   return /\/(reference\/[^/]+|compatibility\.html)$/.test(page) ? 0.7 : 0.5;
 }

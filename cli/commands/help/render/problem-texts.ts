@@ -109,7 +109,7 @@ const networks: Texts = {
   'clients-refused':
     "The proxy has kept refusing clients for 45 seconds, without a pause of 20 seconds. The reason is one of [its own limits](http-proxy.md#limits), a route's rate limit or connection limit, or [a CDN that it does not trust](../guides/load-balancers.md#certificates-behind-a-cdn). The problem ends a minute after the last refusal. A single request that exceeds a route's [`timeout`](../guides/http-routes.md#slow-responses) also causes the problem, for 3 minutes.",
   'node-not-encrypting':
-    'The cluster [encrypts its traffic](../guides/security.md#encryption), but one node cannot. That node runs an older release, lacks WireGuard, or cannot set up its tunnels.',
+    'The cluster [encrypts its traffic](../guides/security.md#encryption), but one node cannot. That node lacks WireGuard, or cannot set up its tunnels.',
   'encryption-stuck':
     '`shoal encryption on` or `off` [cannot finish](../guides/security.md#when-the-switch-fails), because it waits for a node.',
   'encryption-switch-failed':
@@ -140,7 +140,7 @@ const volumes: Texts = {
   'volume-operation-failed':
     'The move, restore or import of a [volume](../guides/volumes.md) has failed, or its standby could not be added or removed.',
   'volume-anonymous':
-    "A service can lose the data in [a `VOLUME` that only its image declares](../guides/deploy.md#what-a-container-keeps). Either a manager or the service's node is older than 0.4.0 and cannot keep such a volume, or a new image no longer declares a path that has data.",
+    "A service can lose the data in [a `VOLUME` that only its image declares](../guides/deploy.md#what-a-container-keeps). A new image no longer declares a path that has data.",
   'restore-unfinished':
     'The [restore of the whole cluster](../guides/recovery.md#restoring-the-cluster) has not finished. It waits for nodes, for data or for services.',
   'container-frozen':
