@@ -53,8 +53,6 @@ export type BackupJobJob =
   | { readonly kind: 'check'; readonly value: CheckRepositoryJob }
   | { readonly kind: 'backUp'; readonly value: BackUpVolumeJob }
   | { readonly kind: 'list'; readonly value: ListSnapshotsJob }
-  /** Only a leader of 0.3.0 sends it. A node of 0.3.0 would remove recent and manual snapshots. */
-  | { readonly kind: 'forget'; readonly value: ForgetSnapshotsJob }
   /** Fills a new directory beside the volume. The tasks may run. */
   | { readonly kind: 'stage'; readonly value: RestoreVolumeJob }
   /** Replaces the volume's content with that directory. No container may run on the volume. */
@@ -137,12 +135,6 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
     case 'list': {
       const mark = writer.begin(34);
       writeListSnapshotsJob(writer, value.job.value);
-      writer.finish(mark);
-      break;
-    }
-    case 'forget': {
-      const mark = writer.begin(42);
-      writeForgetSnapshotsJob(writer, value.job.value);
       writer.finish(mark);
       break;
     }
@@ -272,7 +264,7 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 802, 803, 840, 841];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 802, 803, 840, 841];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -304,12 +296,6 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 34: {
         const outerEnd = reader.enter('list');
         value.job = { kind: 'list', value: readListSnapshotsJob(reader) };
-        reader.leave(outerEnd);
-        break;
-      }
-      case 42: {
-        const outerEnd = reader.enter('forget');
-        value.job = { kind: 'forget', value: readForgetSnapshotsJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -794,7 +780,7 @@ export function readStandbySource(reader: Reader): StandbySource {
 
 /** Checks the repository's structure. Takes lost and corrupt files out of the index, so that the next backup uploads their data again. */
 export interface InspectRepositoryJob {
-  /** As in `ForgetSnapshotsJob`. */
+  /** As in `HousekeepingJob`. */
   readonly name: string;
   /** Snapshots that should exist. */
   readonly expected: readonly string[];
@@ -1213,87 +1199,13 @@ export function readListSnapshotsJob(reader: Reader): ListSnapshotsJob {
   return value;
 }
 
-/** Removes the snapshots that no rule keeps, and their data. A policy without a rule is refused. */
-export interface ForgetSnapshotsJob {
-  /** The volume that the repository belongs to, whose other jobs this one waits for. Empty for another repository. */
-  readonly name: string;
-  readonly keep: KeepPolicy | undefined;
-  /** If set, the snapshots of other series stay and do not count. */
-  readonly series: string;
-  /** Unknown fields, preserved as encoded bytes. */
-  readonly unknown?: Uint8Array;
-}
-
-/** A ForgetSnapshotsJob of `fields`, with defaults for the rest. */
-export function newForgetSnapshotsJob(fields: Partial<ForgetSnapshotsJob> = {}): ForgetSnapshotsJob {
-  const value: ForgetSnapshotsJob = {
-    name: fields.name ?? '',
-    keep: fields.keep,
-    series: fields.series ?? '',
-  };
-  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
-}
-
-/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
-export function encodeForgetSnapshotsJob(value: ForgetSnapshotsJob): Uint8Array {
-  const writer = new Writer();
-  writeForgetSnapshotsJob(writer, value);
-  return writer.take();
-}
-
-/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
-export function decodeForgetSnapshotsJob(bytes: Uint8Array): ForgetSnapshotsJob {
-  return readForgetSnapshotsJob(new Reader(bytes, 'ForgetSnapshotsJob'));
-}
-
-export function writeForgetSnapshotsJob(writer: Writer, value: ForgetSnapshotsJob): void {
-  if (value.name !== '') writer.string(10, value.name);
-  if (value.keep !== undefined) {
-    const mark = writer.begin(18);
-    writeKeepPolicy(writer, value.keep);
-    writer.finish(mark);
-  }
-  if (value.series !== '') writer.string(26, value.series);
-  if (value.unknown !== undefined) writer.raw(value.unknown);
-}
-
-const forgetSnapshotsJobFields: readonly number[] = [1, 2, 3];
-
-export function readForgetSnapshotsJob(reader: Reader): ForgetSnapshotsJob {
-  const value: Draft<ForgetSnapshotsJob> = {
-    name: '',
-    keep: undefined,
-    series: '',
-  };
-  let unknown: number[] | undefined;
-  while (reader.pos < reader.end) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 10:
-        value.name = reader.string('name');
-        break;
-      case 18: {
-        const outerEnd = reader.enter('keep');
-        value.keep = readKeepPolicy(reader);
-        reader.leave(outerEnd);
-        break;
-      }
-      case 26:
-        value.series = reader.string('series');
-        break;
-      default:
-        unknown = reader.skip(tag, forgetSnapshotsJobFields, unknown);
-    }
-  }
-  if (unknown !== undefined) value.unknown = reader.collect(unknown);
-  return value;
-}
-
 /** Removes the snapshots that do not count or have expired, and from time to time the data that no snapshot needs. */
 export interface HousekeepingJob {
-  /** As in `ForgetSnapshotsJob`. Without `keep`, no snapshot expires. */
+  /** The volume that the repository belongs to, whose other jobs this one waits for. Empty for another repository. */
   readonly name: string;
+  /** Without it, no snapshot expires. A policy without a rule is refused. */
   readonly keep: KeepPolicy | undefined;
+  /** If set, the snapshots of other series stay and do not count. */
   readonly series: string;
   /** The leader's wall time. No snapshot expires if the node's differs much. */
   readonly nowMs: number;

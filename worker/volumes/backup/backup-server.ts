@@ -154,12 +154,8 @@ export class BackupServer implements StreamHandler {
           job.value,
           signal,
         );
-      case 'forget':
-      case 'housekeeping': {
-        const nowMs = this.#parts.clock.wallMs();
-        const timed = { nowMs, expiredIds: [], verifiedId: '', ...job.value };
-        return await this.#housekeeper.run(repository, access.location, timed, signal);
-      }
+      case 'housekeeping':
+        return await this.#housekeeper.run(repository, access.location, job.value, signal);
       case 'stage':
         return await this.#stage(repository, job.value, signal);
       case 'swap':
