@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { expect } from 'vitest';
+import { newestLevel } from '../../../manager/store/levels.ts';
 import { createOp, deleteOp, giveBack } from '../../../manager/store/ops.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import {
@@ -154,7 +155,7 @@ export function newWorld(rig: DeciderRig): DeciderRig {
         value: newCluster({
           id: 'cluster',
           spec: newClusterSpec({ taskHistoryRetentionLimit: 3 }),
-          lifecycle: newClusterLifecycle({ level: 1 }),
+          lifecycle: newClusterLifecycle({ level: newestLevel }),
         }),
       }),
       createOp({
@@ -278,8 +279,8 @@ function decide(rig: DeciderRig, at: number, keyAt: number): void {
 }
 
 /**
- * Asserts the safety invariants: one desired task per slot (two during a start-first update), and
- * one owner per address.
+ * Asserts the safety invariants: one desired task per slot (two during a start-first update or
+ * a move), and one owner per address.
  */
 export function checkSafety(rig: DeciderRig): void {
   const wanted = new Map<string, number>();
@@ -289,7 +290,10 @@ export function checkSafety(rig: DeciderRig): void {
     if (isLive(task)) {
       const count = (wanted.get(slot) ?? 0) + 1;
       wanted.set(slot, count);
-      const most = task.revision.spec.update?.order === UpdateOrder.startFirst ? 2 : 1;
+      const isMoving = rig.view
+        .tasksOfSlot(task.serviceId, task.slot)
+        .some((one) => isLive(one) && one.move !== undefined);
+      const most = isMoving || task.revision.spec.update?.order === UpdateOrder.startFirst ? 2 : 1;
       expect(count, `wanted tasks in slot ${slot}`).toBeLessThanOrEqual(most);
     }
     if (isTerminal(task) || task.desiredState > TaskState.running) continue;

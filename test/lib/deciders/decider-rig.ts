@@ -8,6 +8,7 @@ import { seededRandom, type Random } from '../../../common/pure/random.ts';
 import { jobAfterDeploy } from '../../../manager/controlapi/services/job.ts';
 import { statusOps } from '../../../manager/controlapi/services/update.ts';
 import { requestedRollback } from '../../../manager/orchestrator/update/update-status.ts';
+import { newestLevel } from '../../../manager/store/levels.ts';
 import { putOp } from '../../../manager/store/ops.ts';
 import {
   Facet,
@@ -139,6 +140,7 @@ export class DeciderRig {
           hostname: id,
           engineAvailable: true,
           capabilities: Object.values(Capability),
+          levelMax: newestLevel,
           paths: { tested: true, silentTunnels: [], faults: [] },
           nanoCpus: 4_000_000_000,
           memoryBytes: 1024 * 1024 * 1024,

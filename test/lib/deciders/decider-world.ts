@@ -13,6 +13,7 @@ import { UpdateDecider } from '../../../manager/orchestrator/update/update.ts';
 import { hasRoom } from '../../../manager/scheduler/has-room.ts';
 import { Scheduler } from '../../../manager/scheduler/scheduler.ts';
 import type { Decider, Draft } from '../../../manager/store/decider.ts';
+import { newestLevel } from '../../../manager/store/levels.ts';
 import { createOp, deleteOp, giveBack, take } from '../../../manager/store/ops.ts';
 import type { TaskRow } from '../../../manager/store/rows.ts';
 import { isLive, isPlaced, taskState } from '../../../manager/store/task-state.ts';
@@ -105,7 +106,7 @@ export class DeciderWorld {
       this.#rig.nodeSpec(id, { availability: availabilityOf(availability) });
       return [];
     },
-    'node-remove': ({ words: [id = ''] }) => this.#change([deleteOp(Table.nodes, id)]),
+    'node-remove': ({ words: [id = ''] }) => this.#remove(Table.nodes, id),
     network: (command) => this.#network(command),
     service: ({ words: [id = ''], options }) => {
       this.#options.set(id, options);
@@ -133,11 +134,7 @@ export class DeciderWorld {
       this.#rig.scale(id, Number(replicas));
       return [];
     },
-    'service-remove': ({ words: [id = ''] }) =>
-      this.#change(
-        [deleteOp(Table.services, id)],
-        this.#rig.view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),
-      ),
+    'service-remove': ({ words: [id = ''] }) => this.#remove(Table.services, id),
     claim: ({ words: [space = '', key = '', owner = ''] }) =>
       this.#change([], [take(space, key, owner)]),
     free: ({ words: [space = '', key = '', owner = ''] }) =>
@@ -215,12 +212,18 @@ export class DeciderWorld {
     return [];
   }
 
+  /** Deletes a row and releases its claims. */
+  #remove(table: Table, id: string): readonly string[] {
+    const claims = this.#rig.view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id));
+    return this.#change([deleteOp(table, id)], claims);
+  }
+
   #cluster({ options }: Command): readonly string[] {
     const value = newCluster({
       id: 'cluster',
       spec: newClusterSpec({ taskHistoryRetentionLimit: Number(options.get('history') ?? '5') }),
       lifecycle: newClusterLifecycle({
-        level: Number(options.get('level') ?? '1'),
+        level: newestLevel,
         addressPools: list(options.get('pools')),
         subnetSize: Number(options.get('subnet') ?? '24'),
       }),

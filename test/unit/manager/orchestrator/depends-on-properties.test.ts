@@ -2,6 +2,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { shownError } from '../../../../manager/orchestrator/slot/hold-reason.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { isLive, isPlaced, isTerminal } from '../../../../manager/store/task-state.ts';
 import {
@@ -35,7 +36,10 @@ class Stack {
   constructor(members) {
     this.#members = members;
     this.rig.fixture.wallMs = this.bench.clock.wallMs();
-    const value = newCluster({ id: 'cluster', lifecycle: newClusterLifecycle({ level: 2 }) });
+    const value = newCluster({
+      id: 'cluster',
+      lifecycle: newClusterLifecycle({ level: newestLevel }),
+    });
     this.rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
     this.rig.node('n1');
     this.rig.node('n2');

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { runSteps } from '../../../../common/pure/steps.ts';
 import { rebalanceChange } from '../../../../manager/controlapi/moves/move-control.ts';
 import { isRebalancing } from '../../../../manager/orchestrator/rebalance/movable.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import {
   newCluster,
@@ -14,7 +15,7 @@ import {
   TaskState,
 } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
-import { createOp, deleteOp, homeOf, putOp } from '../../../../manager/store/ops.ts';
+import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
 import {
   action,
   calmDown,
@@ -29,7 +30,7 @@ import { parseCommand, parseServiceSpec } from '../../../lib/deciders/decider-wo
 import { allDeciders } from '../../../lib/manager/loop-bench.ts';
 import { MoveRules } from '../../../sim/checks/move-rules.ts';
 
-const lifecycle = newClusterLifecycle({ level: 5 });
+const lifecycle = newClusterLifecycle({ level: newestLevel });
 
 /** Runs the deciders and moves each task to its desired state, `rounds` times. */
 function work(rig: DeciderRig, rounds: number): void {
@@ -67,8 +68,6 @@ test('a move never stops a replica early, a slot has at most two tasks, and all 
       const rig = new DeciderRig();
       const check = watchMoves(rig, seen);
       newWorld(rig);
-      const home = { ...homeOf.clusterLifecycle, key: 'cluster' };
-      rig.fixture.change({ ops: [putOp(home, { kind: 'clusterLifecycle', value: lifecycle })] });
       rig.nodeSpec('n3', { availability: NodeAvailability.pause });
       work(rig, 1);
       rig.nodeSpec('n3', { availability: NodeAvailability.active });

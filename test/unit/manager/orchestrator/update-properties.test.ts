@@ -11,6 +11,7 @@ import { UpdateDecider } from '../../../../manager/orchestrator/update/update.ts
 import { hasRoom } from '../../../../manager/scheduler/has-room.ts';
 import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
 import { RowBudget } from '../../../../manager/loop/row-budget.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
 import { buildIndex, type Decision } from '../../../../manager/store/decider.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import type { TaskRow } from '../../../../manager/store/rows.ts';
@@ -89,7 +90,7 @@ class History {
     const value = newCluster({
       id: 'cluster',
       spec: newClusterSpec({ taskHistoryRetentionLimit: options.history }),
-      lifecycle: newClusterLifecycle({ level: 1 }),
+      lifecycle: newClusterLifecycle({ level: newestLevel }),
     });
     this.rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
     for (const id of ['n1', 'n2']) this.rig.node(id);
