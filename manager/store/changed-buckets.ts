@@ -1,7 +1,6 @@
 import { Table, tableName } from '../../proto/gen/objects.ts';
 import { nodeBucket, referencesOf, serviceBucket } from './buckets.ts';
 import type { RowChange } from './changes.ts';
-import { hasFeature } from './levels.ts';
 import type { TaskRow } from './rows.ts';
 import { describeTable, tables, type DescribedTable } from './tables.ts';
 
@@ -15,6 +14,9 @@ export interface BucketName {
 const withBuckets = tables.filter(
   ({ table, isSingle }) => isSingle !== true && table !== Table.tasks,
 );
+
+/** A stored log of a lower level replays without the buckets of what a new task uses. */
+const referenceBucketsLevel = 2;
 
 /** Parses a bucket name. Returns undefined if this version does not know the bucket. */
 export function parseBucket(name: string): BucketName | undefined {
@@ -30,7 +32,7 @@ export function parseBucket(name: string): BucketName | undefined {
 
 /** Returns the names of the buckets whose version `changes` advance at cluster level `level`. */
 export function changedBuckets(changes: readonly RowChange[], level: number): ReadonlySet<string> {
-  const countsReferences = hasFeature({ level }, 'referenceBuckets');
+  const countsReferences = level >= referenceBucketsLevel;
   const names = new Set<string>();
   for (const change of changes) {
     if (change.table !== Table.tasks) {

@@ -1,5 +1,10 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import { featureLevel, levels, type Feature } from '../../common/pure/feature-levels.ts';
+import {
+  featureLevel,
+  floorLevel,
+  levels,
+  type Feature,
+} from '../../common/pure/feature-levels.ts';
 
 export { featureLevel, type Feature };
 
@@ -21,10 +26,15 @@ export function releaseOf(node: {
   return node.shoalVersion || (levels.find(({ level }) => level === node.levelMax)?.release ?? '');
 }
 
+/** True for a node that last ran a release before the last one. A level of 0 is unknown. */
+export function isBelowFloor(description: { readonly levelMax: number } | undefined): boolean {
+  return description !== undefined && description.levelMax > 0 && description.levelMax < floorLevel;
+}
+
 /** The level that a stored value needs, given which features it uses. */
 export function levelNeeded(uses: Partial<Record<Feature, boolean>>): number {
   const used = (Object.keys(uses) as Feature[]).filter((feature) => uses[feature]);
-  return Math.max(featureLevel.base, ...used.map((feature) => featureLevel[feature]));
+  return Math.max(oldestLevel, ...used.map((feature) => featureLevel[feature]));
 }
 
 /** The oldest level that this version can apply. */

@@ -1,7 +1,7 @@
 import type { ChangeSet, Op, Read } from '../../proto/gen/changeset.ts';
 import { Facet } from '../../proto/gen/objects.ts';
 import { parseBucket } from './changed-buckets.ts';
-import { featureLevel, oldestLevel } from './levels.ts';
+import { oldestLevel } from './levels.ts';
 import { describeFacet, describeTable, tableOfKind } from './tables.ts';
 
 /**
@@ -11,12 +11,8 @@ import { describeFacet, describeTable, tableOfKind } from './tables.ts';
  * A manager stops on a set above its newest level, so the set must not enter the log before the
  * cluster has reached that level.
  */
-export function minLevelOf({
-  reads,
-  ops,
-  timeStep,
-}: Pick<ChangeSet, 'reads' | 'ops'> & Partial<Pick<ChangeSet, 'timeStep'>>): number {
-  let level = timeStep === undefined ? oldestLevel : featureLevel.timeSteps;
+export function minLevelOf({ reads, ops }: Pick<ChangeSet, 'reads' | 'ops'>): number {
+  let level = oldestLevel;
   for (const read of reads) level = Math.max(level, readLevel(read));
   for (const op of ops) {
     // The change set that creates the cluster is applied before the cluster has a level.
@@ -37,12 +33,10 @@ function opLevel({ op }: Op): number {
       const { object } = op.value;
       if (object === undefined) return 0;
       const table = tableOfKind(object.kind);
-      return Math.max(table.createLevel ?? table.level, table.levelOf?.(object.value) ?? 0);
+      return Math.max(table.level ?? 0, table.levelOf?.(object.value) ?? 0);
     }
-    case 'delete': {
-      const table = describeTable(op.value.table);
-      return table?.createLevel ?? table?.level ?? 0;
-    }
+    case 'delete':
+      return describeTable(op.value.table)?.level ?? 0;
     case 'put': {
       const { table, facet, value } = op.value;
       const described = describeFacet(table, facet);

@@ -1,7 +1,6 @@
 import { newFacetVersion } from '../../proto/gen/changeset.ts';
 import type { CreateObject, Row, RowObject } from '../../proto/gen/changeset.ts';
 import { Facet } from '../../proto/gen/objects.ts';
-import { featureLevel } from './levels.ts';
 import type { AnyRow, DescribedTable } from './tables.ts';
 
 /**
@@ -15,8 +14,8 @@ export function encodeRowRecord(table: DescribedTable, row: AnyRow): Row {
   versions.push(newFacetVersion({ facet: Facet.row, version: row.rowVersion }));
   const object = { kind: table.kind, value: table.toMessage(row) } as CreateObject;
   return {
-    object: table.level === featureLevel.base ? (object as RowObject) : undefined,
-    later: table.level === featureLevel.base ? undefined : { object },
+    object: table.isInRowObject ? (object as RowObject) : undefined,
+    later: table.isInRowObject ? undefined : { object },
     versions,
     updatedAtMs: row.updatedAtMs,
     previousSpecVersion: 'previous' in row ? (row.previous?.version ?? 0) : 0,

@@ -32,7 +32,7 @@ export interface FacetDescription<Row> {
   readonly facet: Facet;
   /** The `Put.value` case that overwrites this facet. Absent for an immutable facet. */
   readonly kind?: PutValue['kind'];
-  /** The cluster level that introduced the facet, if later than the table's. */
+  /** The cluster level that introduced the facet, if that is above the floor. */
   readonly level?: number;
   /** The cluster level that `value` needs, for a facet whose message has gained fields since. */
   levelOf?(value: object): number;
@@ -59,13 +59,13 @@ export interface TableDescription<
 > extends IndexDescription<Row> {
   /** The case of `Create.object` and `Row.object`, and the prefix of its rows' buckets. */
   readonly kind: CreateObject['kind'];
-  /** The cluster level that introduced the table. */
-  readonly level: number;
-  /** The cluster level from which rows can be created and deleted, if that is later. */
-  readonly createLevel?: number;
+  /** The cluster level that introduced the table, if that is above the floor. */
+  readonly level?: number;
+  /** True for the six first tables, whose snapshot records lie in `Row.object`. */
+  readonly isInRowObject?: true;
   /** The cluster level that the facets in a create need. */
   levelOf?(message: Message): number;
-  /** The row as the checksum sees it, for a table whose rows older versions hold in another form. */
+  /** The row as the checksum sees it, for a table whose rows the first release hashed in another form. */
   checksumForm?(row: Row): Row;
   /** True when the table holds at most one row. */
   readonly isSingle?: boolean;

@@ -1,11 +1,13 @@
 import type { TimelineLine } from '../../proto/gen/changeset.ts';
-import { hasFeature } from './levels.ts';
 import { Archive, categoryOf } from './timeline-archive.ts';
 
 /** Change sets in the timeline. The timeline also deduplicates retried change sets. */
 export const maxTimelineSets = 10_000;
 /** Characters of text in the timeline, including a fixed overhead per record. */
 const maxTimelineBytes = 4_194_304;
+
+/** A stored log of a lower level replays without the archive. */
+const timelineArchiveLevel = 6;
 
 /** Fixed size charged per timeline line, in addition to its strings. */
 const lineAllowance = 64;
@@ -48,7 +50,7 @@ export class Timeline {
     this.#bySet.set(line.setId, line);
     this.#weight += weightOf(line);
     while (this.size > maxTimelineSets || this.#weight > maxTimelineBytes)
-      this.#drop(hasFeature(cluster, 'timelineArchive'));
+      this.#drop(cluster.level >= timelineArchiveLevel);
   }
 
   /** All lines, oldest first, as they are now. */

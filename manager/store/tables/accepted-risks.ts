@@ -4,7 +4,6 @@ import {
   type AcceptedRisk,
   type RiskAcceptance,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -17,7 +16,6 @@ export interface AcceptedRiskRow extends BaseRow {
 
 export const acceptedRisks: TableDescription<AcceptedRiskRow, AcceptedRisk> = plainTable({
   kind: 'acceptedRisk',
-  level: featureLevel.risks,
   facets: [
     {
       facet: Facet.spec,

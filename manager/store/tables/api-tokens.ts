@@ -1,7 +1,6 @@
 import { Facet, type ApiToken } from '../../../proto/gen/objects.ts';
 import { newApiTokenSpec, type ApiTokenSpec } from '../../../proto/gen/specs.ts';
 import { nameKey } from '../buckets.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { TableDescription } from '../table-description.ts';
 
@@ -24,7 +23,6 @@ export function digestKey(digest: string): string {
 
 export const apiTokens: TableDescription<ApiTokenRow, ApiToken> = plainTable({
   kind: 'apiToken',
-  level: featureLevel.apiTokens,
   facets: [
     {
       facet: Facet.spec,
@@ -32,11 +30,6 @@ export const apiTokens: TableDescription<ApiTokenRow, ApiToken> = plainTable({
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newApiTokenSpec,
-      levelOf: (spec: ApiTokenSpec) =>
-        levelNeeded({
-          monitorRole: spec.role === 'monitor',
-          stackTokens: spec.stacks.length + spec.grants.length > 0,
-        }),
     },
   ],
   keys: ({ spec }) => [nameKey(spec.name), digestKey(spec.digest)],

@@ -2,7 +2,6 @@ import type { AttachmentId } from '../../../common/pure/ids.ts';
 import { Facet, type Attachment, type TaskAddress } from '../../../proto/gen/objects.ts';
 import { newAttachmentSpec, type AttachmentSpec } from '../../../proto/gen/specs.ts';
 import { networkBucket, nodeBucket } from '../buckets.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { TableDescription } from '../table-description.ts';
 
@@ -22,7 +21,6 @@ export interface AttachmentRow {
 
 export const attachments: TableDescription<AttachmentRow, Attachment> = plainTable({
   kind: 'attachment',
-  level: featureLevel.attachments,
   facets: [
     {
       facet: Facet.spec,

@@ -1,17 +1,11 @@
-import {
-  Facet,
-  newAuthorityKeys,
-  type Authority,
-  type AuthorityKeys,
-} from '../../../proto/gen/objects.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
+import { Facet, newAuthorityKeys, type Authority } from '../../../proto/gen/objects.ts';
 import { plainTable } from '../plain-table.ts';
 import type { AuthorityRow } from '../rows.ts';
 import type { TableDescription } from '../table-description.ts';
 
 export const authorities: TableDescription<AuthorityRow, Authority> = plainTable({
   kind: 'authority',
-  level: featureLevel.base,
+  isInRowObject: true,
   isSingle: true,
   facets: [
     {
@@ -21,11 +15,6 @@ export const authorities: TableDescription<AuthorityRow, Authority> = plainTable
       property: 'keys',
       versionProperty: 'lifecycleVersion',
       empty: newAuthorityKeys,
-      levelOf: (keys: AuthorityKeys) =>
-        levelNeeded({
-          certificateRotation: keys.rotation !== undefined || keys.crossSignedDer.length > 0,
-          autolock: keys.unlockKey !== '',
-        }),
     },
   ],
 });

@@ -6,7 +6,6 @@ import {
   type BackupState,
   type ClusterRestore,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -27,7 +26,6 @@ export const backupRepositoryId = 'default';
 export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRepository> =
   plainTable({
     kind: 'backupRepository',
-    level: featureLevel.volumes,
     facets: [
       {
         facet: Facet.spec,
@@ -36,17 +34,6 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
         property: 'spec',
         versionProperty: 'specVersion',
         empty: newBackupRepositorySpec,
-        levelOf: ({
-          defaultSchedule,
-          defaultKeep,
-          locationSinceMs,
-          ...spec
-        }: BackupRepositorySpec) =>
-          levelNeeded({
-            backupCare: spec.skipsReading,
-            clusterRestores: spec.takenOverAtMs > 0 || spec.otherOwner !== '',
-            risks: defaultSchedule !== '' || defaultKeep !== '' || locationSinceMs > 0,
-          }),
       },
       {
         facet: Facet.status,
@@ -55,12 +42,6 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
         property: 'backups',
         versionProperty: 'statusVersion',
         isDeletable: true,
-        levelOf: ({ success, checks, skippedHousekeeping, quickRequest }: BackupState) =>
-          levelNeeded({
-            quickBackups: quickRequest > 0,
-            risks: Boolean(success?.storageHost),
-            backupCare: (checks ?? skippedHousekeeping) !== undefined,
-          }),
       },
       {
         facet: Facet.lifecycle,
@@ -68,7 +49,6 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
         field: 'restore',
         property: 'restore',
         versionProperty: 'lifecycleVersion',
-        level: featureLevel.clusterRestores,
         isDeletable: true,
       },
     ],

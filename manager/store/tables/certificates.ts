@@ -4,7 +4,6 @@ import {
   type Certificate,
   type CertificateState,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { TableDescription } from '../table-description.ts';
 
@@ -21,7 +20,6 @@ export interface CertificateRow {
 
 export const certificates: TableDescription<CertificateRow, Certificate> = plainTable({
   kind: 'certificate',
-  level: featureLevel.routes,
   facets: [
     {
       facet: Facet.lifecycle,
@@ -30,10 +28,6 @@ export const certificates: TableDescription<CertificateRow, Certificate> = plain
       property: 'state',
       versionProperty: 'lifecycleVersion',
       empty: newCertificateState,
-      levelOf: ({ dnsProvider, renewalHintMs, earlyRenewals }: CertificateState) =>
-        levelNeeded({
-          dnsChallenges: dnsProvider !== undefined || renewalHintMs + earlyRenewals > 0,
-        }),
     },
   ],
 });

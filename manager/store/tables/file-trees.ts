@@ -4,7 +4,6 @@ import {
   type FileTree,
   type FileTreeSpec,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -22,7 +21,6 @@ export function seedKey(volume: string): string {
 
 export const fileTrees: TableDescription<TreeRow, FileTree> = plainTable({
   kind: 'fileTree',
-  level: featureLevel.fileTrees,
   facets: [
     {
       facet: Facet.spec,
@@ -31,13 +29,6 @@ export const fileTrees: TableDescription<TreeRow, FileTree> = plainTable({
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newFileTreeSpec,
-      levelOf: (spec: FileTreeSpec) =>
-        Math.max(
-          spec.uploaders.length > 0 || spec.seeds.some(({ stacks }) => stacks.length > 0)
-            ? featureLevel.stackTokens
-            : 0,
-          spec.seeds.some(({ stack }) => stack !== '') ? featureLevel.seedStacks : 0,
-        ),
     },
   ],
   keys: ({ spec }) => spec.seeds.map(({ volume }) => seedKey(volume)),

@@ -4,7 +4,6 @@ import {
   type ImagePin,
   type ImagePinSpec,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -17,7 +16,6 @@ export interface ImagePinRow extends BaseRow {
 
 export const imagePins: TableDescription<ImagePinRow, ImagePin> = plainTable({
   kind: 'imagePin',
-  level: featureLevel.latePins,
   facets: [
     {
       facet: Facet.spec,

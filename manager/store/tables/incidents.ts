@@ -5,7 +5,6 @@ import {
   type Incident,
   type IncidentRecord,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -25,7 +24,6 @@ export const incidentKeys = {
 
 export const incidents: TableDescription<IncidentRow, Incident> = plainTable({
   kind: 'incident',
-  level: featureLevel.incidents,
   facets: [
     {
       facet: Facet.status,

@@ -4,7 +4,6 @@ import {
   type LogPurge,
   type LogPurgeSpec,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -17,7 +16,6 @@ interface LogPurgeRow extends BaseRow {
 
 export const logPurges: TableDescription<LogPurgeRow, LogPurge> = plainTable({
   kind: 'logPurge',
-  level: featureLevel.keptLogs,
   facets: [
     {
       facet: Facet.spec,

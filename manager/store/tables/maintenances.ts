@@ -1,6 +1,5 @@
 import { Facet, type MaintainedStack } from '../../../proto/gen/objects.ts';
 import { newMaintenance, type Maintenance } from '../../../proto/gen/specs.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -13,7 +12,6 @@ interface MaintenanceRow extends BaseRow {
 
 export const maintenances: TableDescription<MaintenanceRow, MaintainedStack> = plainTable({
   kind: 'maintainedStack',
-  level: featureLevel.routeRules,
   facets: [
     {
       facet: Facet.spec,

@@ -1,16 +1,13 @@
-import { Facet, type Network, type NetworkAllocation } from '../../../proto/gen/objects.ts';
-import { newNetworkSpec, type NetworkSpec } from '../../../proto/gen/specs.ts';
+import { Facet, type Network } from '../../../proto/gen/objects.ts';
+import { newNetworkSpec } from '../../../proto/gen/specs.ts';
 import { nameKey } from '../buckets.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { NetworkRow } from '../rows.ts';
 import type { TableDescription } from '../table-description.ts';
 
 export const networks: TableDescription<NetworkRow, Network> = plainTable({
   kind: 'network',
-  level: featureLevel.base,
-  // At cluster level 1 the only network is the ingress network created at init.
-  createLevel: featureLevel.networks,
+  isInRowObject: true,
   facets: [
     {
       facet: Facet.spec,
@@ -19,7 +16,6 @@ export const networks: TableDescription<NetworkRow, Network> = plainTable({
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newNetworkSpec,
-      levelOf: ({ ipRange }: NetworkSpec) => levelNeeded({ networks: ipRange !== '' }),
     },
     {
       facet: Facet.network,
@@ -28,7 +24,6 @@ export const networks: TableDescription<NetworkRow, Network> = plainTable({
       property: 'allocation',
       versionProperty: 'networkVersion',
       isDeletable: true,
-      levelOf: ({ guarded }: NetworkAllocation) => levelNeeded({ networks: guarded }),
     },
   ],
   keys: (row) => [nameKey(row.spec.name)],

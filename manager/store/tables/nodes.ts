@@ -6,17 +6,15 @@ import {
   newNodeStatus,
   type Node,
   type NodeDescription,
-  type NodeStatus,
 } from '../../../proto/gen/objects.ts';
 import { newNodeSpec } from '../../../proto/gen/specs.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { NodeRow } from '../rows.ts';
 import type { TableDescription } from '../table-description.ts';
 
 export const nodes: TableDescription<NodeRow, Node> = plainTable({
   kind: 'node',
-  level: featureLevel.base,
+  isInRowObject: true,
   facets: [
     {
       facet: Facet.spec,
@@ -32,7 +30,6 @@ export const nodes: TableDescription<NodeRow, Node> = plainTable({
       field: 'placement',
       property: 'machines',
       versionProperty: 'placementVersion',
-      level: featureLevel.nodeMachines,
       isDeletable: true,
     },
     {
@@ -41,7 +38,6 @@ export const nodes: TableDescription<NodeRow, Node> = plainTable({
       field: 'network',
       property: 'tunnel',
       versionProperty: 'networkVersion',
-      level: featureLevel.networks,
       isDeletable: true,
     },
     {
@@ -51,7 +47,6 @@ export const nodes: TableDescription<NodeRow, Node> = plainTable({
       property: 'status',
       versionProperty: 'statusVersion',
       empty: newNodeStatus,
-      levelOf: ({ mayReturn }: NodeStatus) => levelNeeded({ nodeHealth: mayReturn }),
     },
     {
       facet: Facet.lifecycle,

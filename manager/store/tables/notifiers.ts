@@ -6,7 +6,6 @@ import {
   type NotifierSpec,
   type NotifierState,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -21,7 +20,6 @@ export interface NotifierRow extends BaseRow {
 
 export const notifiers: TableDescription<NotifierRow, Notifier> = plainTable({
   kind: 'notifier',
-  level: featureLevel.notifiers,
   facets: [
     {
       facet: Facet.spec,
@@ -30,11 +28,6 @@ export const notifiers: TableDescription<NotifierRow, Notifier> = plainTable({
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newNotifierSpec,
-      levelOf: ({ type, events, stacks }: NotifierSpec) =>
-        levelNeeded({
-          mailNotifiers: type === 'email',
-          notifierUpdates: events.length + stacks.length > 0,
-        }),
     },
     {
       facet: Facet.status,

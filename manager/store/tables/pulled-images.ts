@@ -4,7 +4,6 @@ import {
   type PulledImage,
   type PulledImageStatus,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -17,7 +16,6 @@ export interface PulledImageRow extends BaseRow {
 
 export const pulledImages: TableDescription<PulledImageRow, PulledImage> = plainTable({
   kind: 'pulledImage',
-  level: featureLevel.spareImages,
   facets: [
     {
       facet: Facet.status,

@@ -4,7 +4,6 @@ import {
   type PushedImage,
   type PushedImageSpec,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -27,7 +26,6 @@ export function imageIdKey(imageId: string): string {
 
 export const pushedImages: TableDescription<PushedImageRow, PushedImage> = plainTable({
   kind: 'pushedImage',
-  level: featureLevel.pushedImages,
   facets: [
     {
       facet: Facet.spec,
@@ -36,8 +34,6 @@ export const pushedImages: TableDescription<PushedImageRow, PushedImage> = plain
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newPushedImageSpec,
-      levelOf: (spec: PushedImageSpec) =>
-        spec.versions.some(({ stack }) => stack !== '') ? featureLevel.stackTokens : 0,
     },
   ],
   keys: ({ spec }) => [

@@ -5,7 +5,6 @@ import {
   type RegistryLoginSpec,
 } from '../../../proto/gen/objects.ts';
 import { nameKey } from '../buckets.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -18,7 +17,6 @@ export interface RegistryLoginRow extends BaseRow {
 
 export const registryLogins: TableDescription<RegistryLoginRow, RegistryLogin> = plainTable({
   kind: 'registryLogin',
-  level: featureLevel.registryLogins,
   facets: [
     {
       facet: Facet.spec,

@@ -7,7 +7,6 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { newSecretSpec, type SecretSpec } from '../../../proto/gen/specs.ts';
 import { nameKey } from '../buckets.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { TableDescription } from '../table-description.ts';
 
@@ -31,7 +30,6 @@ export const configs: TableDescription<SecretRow, Secret> = describe('config');
 function describe(kind: 'secret' | 'config'): TableDescription<SecretRow, Secret> {
   return plainTable({
     kind,
-    level: featureLevel.secrets,
     facets: [
       {
         facet: Facet.spec,

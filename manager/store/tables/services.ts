@@ -1,20 +1,6 @@
-import { defaultHost } from '../../../common/pure/default-host.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import {
-  Facet,
-  newService,
-  type Service,
-  type ServiceJob,
-  type ServiceLifecycle,
-  type ServicePlacement,
-} from '../../../proto/gen/objects.ts';
-import {
-  PortProtocol,
-  PublishMode,
-  LinkRole,
-  type PortConfig,
-  type ServiceSpec,
-} from '../../../proto/gen/specs.ts';
+import { Facet, newService, type Service, type ServiceJob } from '../../../proto/gen/objects.ts';
+import { LinkRole, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import {
   groupsKey,
@@ -27,25 +13,19 @@ import {
   routesKey,
 } from '../buckets.ts';
 import { dependenciesOf, dependentsKey } from '../dependency-label.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
 import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
 import type { ServiceRow } from '../rows.ts';
 import { shareTask } from '../shared-task.ts';
 import { versionIn, type Stamp, type TableDescription } from '../table-description.ts';
-import {
-  hasContainerOptions,
-  hasSharesOrHooks,
-  hasTmpfsOptions,
-  sharesKey,
-} from '../container-options.ts';
-import { isJobSpec, withRunTimes } from '../job.ts';
+import { sharesKey } from '../container-options.ts';
+import { withRunTimes } from '../job.ts';
+import { portsLevel, specLevel } from './spec-level.ts';
 import { stackKey } from './stacks.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** A service's row holds its spec as revisions, which snapshots store as records of their own. */
 export const services: TableDescription<ServiceRow, Service> = {
   kind: 'service',
-  level: featureLevel.base,
+  isInRowObject: true,
   facets: [
     {
       facet: Facet.spec,
@@ -57,7 +37,6 @@ export const services: TableDescription<ServiceRow, Service> = {
     {
       facet: Facet.desired,
       kind: 'serviceJob',
-      level: featureLevel.jobs,
       version: (row) => row.desiredVersion,
       put: (row, job: ServiceJob, at) => ({
         ...row,
@@ -68,7 +47,6 @@ export const services: TableDescription<ServiceRow, Service> = {
     plainFacet({
       facet: Facet.status,
       kind: 'serviceRebalance',
-      level: featureLevel.moves,
       property: 'rebalance',
       versionProperty: 'statusVersion',
     }),
@@ -77,11 +55,6 @@ export const services: TableDescription<ServiceRow, Service> = {
       kind: 'servicePlacement',
       property: 'placement',
       versionProperty: 'placementVersion',
-      levelOf: (value: ServicePlacement) =>
-        levelNeeded({
-          composeBehaviours: value.stickyNodeId !== '',
-          statusCodes: value.unplaced.some(({ explanationCode }) => explanationCode !== ''),
-        }),
     }),
     plainFacet({
       facet: Facet.network,
@@ -96,28 +69,17 @@ export const services: TableDescription<ServiceRow, Service> = {
       kind: 'serviceLifecycle',
       property: 'lifecycle',
       versionProperty: 'lifecycleVersion',
-      levelOf: (value: ServiceLifecycle) =>
-        levelNeeded({
-          trafficRollouts: value.traffic !== undefined,
-          statusCodes: value.isHeld || value.imageFault !== '' || value.failedTaskId !== '',
-          clientVerdicts:
-            value.traffic?.canary?.takesAll === true ||
-            [value.traffic?.offset, value.traffic?.tally].some(
-              (one) => one && one.unanswered + one.clientErrors > 0,
-            ),
-        }),
       isDeletable: true,
     }),
     plainFacet({
       facet: Facet.scale,
       kind: 'serviceScale',
-      level: featureLevel.autoscaling,
       property: 'scale',
       versionProperty: 'scaleVersion',
       isDeletable: true,
     }),
   ],
-  levelOf: ({ spec }) => (spec === undefined ? featureLevel.base : specLevel(spec)),
+  levelOf: ({ spec }) => (spec === undefined ? 0 : specLevel(spec)),
   references: (row) => referencesOf(row.current.spec),
   keys: (row) => [
     nameKey(row.current.spec.name),
@@ -225,68 +187,6 @@ function putServiceSpec(service: ServiceRow, spec: ServiceSpec, at: Stamp): Serv
     previous: service.current,
     updatedAtMs: at.clusterMs,
   };
-}
-
-/** The level that the ports of an endpoint or of a task's status need. */
-export function portsLevel({ ports }: { readonly ports: readonly PortConfig[] }): number {
-  return levelNeeded({
-    composeBehaviours: hasPortAddresses(ports),
-    privatePorts: ports.some(({ admitsContainers }) => admitsContainers),
-  });
-}
-
-function hasPortAddresses(ports: readonly PortConfig[]): boolean {
-  return ports.some(({ addresses }) => addresses.length > 0);
-}
-
-/** The level that a spec needs. An older manager would refuse or ignore these parts of it. */
-function specLevel(spec: ServiceSpec): number {
-  const hasNewPort = spec.endpoint?.ports.some(
-    ({ publishMode, protocol }) =>
-      publishMode === PublishMode.ingress && protocol !== PortProtocol.tcp,
-  );
-  return levelNeeded({
-    autoscaling: spec.scaling !== undefined,
-    checkpoints: spec.task?.isIsolated === true,
-    composeBehaviours:
-      spec.behaviours.size > 0 ||
-      spec.fixedVips.size > 0 ||
-      hasPortAddresses(spec.endpoint?.ports ?? []) ||
-      hasTmpfsOptions(spec.task),
-    containerOptions: hasContainerOptions(spec.task),
-    defaultRoute: spec.route?.hosts.includes(defaultHost) === true,
-    fileTrees: (spec.task?.container?.trees.length ?? 0) > 0,
-    jobs: isJobSpec(spec),
-    legacyNetworks: spec.hasLegacyNetworks,
-    namedRoutes: spec.moreRoutes.length > 0 || Boolean(spec.route?.name),
-    networks: hasNewPort === true,
-    oneOffs: spec.oneOff !== undefined,
-    placementGroups: spec.group !== undefined,
-    privatePorts: spec.endpoint?.ports.some(({ admitsContainers }) => admitsContainers) === true,
-    pushedImages: spec.task?.container?.pushedImage === true,
-    referenceBuckets: referencesOf(spec).length > 0,
-    routeGuards: spec.route?.guards !== undefined,
-    routeRules: routesOf(spec).some(({ rules }) => rules !== undefined),
-    routes: spec.route !== undefined,
-    routeTimeouts: Boolean(spec.route?.timeoutMs),
-    sharedContainers: spec.operatorShares || hasSharesOrHooks(spec.task),
-    singleWriters: spec.volumes?.isDeclared === true,
-    stackTokens: spec.barredProxies.length > 0,
-    standbys: (spec.volumes?.standbys.size ?? 0) > 0,
-    trafficRollouts: spec.rollout !== undefined,
-    volumes: spec.volumes !== undefined || spec.operatorVolumes.length > 0,
-    wideIntegers: hasWideInteger(spec),
-  });
-}
-
-/** True when a number of the spec exceeds 2^53 - 1: managers of level 1 would ignore its digits. */
-function hasWideInteger({ task }: ServiceSpec): boolean {
-  const ulimits = task?.container?.ulimits ?? [];
-  return [
-    task?.forceUpdateDigits ?? '',
-    task?.restart?.maxAttemptsDigits ?? '',
-    ...ulimits.flatMap(({ softDigits, hardDigits }) => [softDigits, hardDigits]),
-  ].some((digits) => digits !== '');
 }
 
 /** True when the service has published ports, or its spec asks for some. */

@@ -5,7 +5,6 @@ import {
   type StoredSlot,
 } from '../../../proto/gen/objects.ts';
 import { mountsKey, nameKey } from '../buckets.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 import { stackKey } from './stacks.ts';
@@ -29,7 +28,6 @@ export function volumeKey(name: string): string {
 
 export const slots: TableDescription<SlotRow, StoredSlot> = plainTable({
   kind: 'slot',
-  level: featureLevel.slotIdentities,
   facets: [
     {
       facet: Facet.status,

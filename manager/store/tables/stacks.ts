@@ -16,9 +16,10 @@ import {
   type KeptObjectSpec,
 } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
+import { levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
+import { specLevel } from './spec-level.ts';
 
 /** A stack with the history of its releases. Its id is its name. */
 export interface StackRow extends BaseRow {
@@ -56,7 +57,6 @@ export function releaseKey(id: string): string {
 
 export const stacks: TableDescription<StackRow, Stack> = plainTable({
   kind: 'stack',
-  level: featureLevel.releases,
   facets: [
     {
       facet: Facet.spec,
@@ -65,21 +65,8 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'memory',
       versionProperty: 'specVersion',
       empty: newStackMemory,
-      levelOf: ({ origin, data, pathStates, copy, noteDigests, updates, names }: StackMemory) =>
-        levelNeeded({
-          declaredNames: names.length > 0,
-          imageUpdates: updates !== undefined,
-          stackOrigins: origin !== undefined,
-          dataRecords: data !== undefined,
-          databaseVersions:
-            data !== undefined &&
-            (data.images.some((one) => one.database) ||
-              data.mounts.some((one) => one.pinnedImage || one.server)),
-          checkpoints: copy !== undefined,
-          privatePorts: copy?.isClosed === true,
-          deployNotes: noteDigests.length > 0,
-          composeMounts: pathStates.size > 0,
-        }),
+      levelOf: ({ copy, names }: StackMemory) =>
+        levelNeeded({ declaredNames: names.length > 0, privatePorts: copy?.isClosed === true }),
     },
     {
       facet: Facet.lifecycle,
@@ -88,44 +75,10 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'releases',
       versionProperty: 'lifecycleVersion',
       empty: newStackReleases,
-      levelOf: ({ history, answers, preview, commands, isForCommands, ...rest }: StackReleases) =>
+      levelOf: ({ history, removed }: StackReleases) =>
         levelNeeded({
-          checkpoints:
-            rest.takesCheckpoints ||
-            [...rest.removed, ...history].some(({ checkpoint, data }) => checkpoint ?? data),
-          reservedNames: [...rest.removed, ...history].some((one) => one.addedNames.length > 0),
-          waitingOperations:
-            Boolean(rest.lock?.purpose) ||
-            [...rest.removed, ...history].some(
-              (one) => one.beganAtMs > 0 || one.interruption !== '' || one.failure?.isRemoval,
-            ),
-          databaseVersions: [...rest.removed, ...history].some((one) => one.keptImages.size > 0),
-          databaseReturns: history.some(({ returns }) => returns.length > 0),
-          rollbackProbes: history.some(({ siteFailure }) => siteFailure !== ''),
-          heldReleases:
-            rest.lastNumber > 0 ||
-            [...rest.removed, ...history].some(
-              (one) => one.heldUntilMs > 0 || one.checkpoint?.ranNoJob,
-            ),
-          dataRecords: answers.length > 0,
-          checkpointLimits: history.some(({ checkpoint }) => checkpoint?.copyLimitMs),
-          neededCheckpoints: [...rest.removed, ...history].some((one) => one.checkpoint?.isNeeded),
-          previews: preview !== undefined,
-          stackCommands: commands.length > 0 || isForCommands,
-          patientReleases: history.some((one) => one.isExtensible || one.isWithdrawn),
-          oneOffReleases: history.some((one) => one.isForOneOff),
-          imageUpdates: history.some((one) => one.isUpdate),
-          runCheckpoints: history.some((one) => one.isCheckpointOnly),
-          stackOrigins: history.some(({ origin }) => origin !== undefined),
-          deployNotes: history.some(({ origin }) => origin?.isDirty),
-          memorySaves: history.some(({ checkpoint }) =>
-            checkpoint?.volumes.some(({ unsaved }) => unsaved !== undefined),
-          ),
-          namedRoutes: history.some(({ probed }) => probed.some(({ route }) => route !== '')),
-          routeProbes: history.some(({ probed }) => probed.length > 0),
-          clientVerdicts: history.some(
-            ({ tally }) => tally && tally.unanswered + tally.clientErrors > 0,
-          ),
+          databaseReturns: [...removed, ...history].some(({ returns }) => returns.length > 0),
+          neededCheckpoints: [...removed, ...history].some((one) => one.checkpoint?.isNeeded),
         }),
     },
     {
@@ -135,18 +88,12 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'tags',
       versionProperty: 'statusVersion',
       isDeletable: true,
-      levelOf: ({ checks, mentions }: StackTags) =>
-        levelNeeded({
-          imageUpdates: true,
-          newerTags: mentions.length > 0 || checks.some(({ newer }) => newer),
-        }),
     },
   ],
 });
 
 export const releaseParts: TableDescription<PartRow, ReleasePart> = plainTable({
   kind: 'releasePart',
-  level: featureLevel.releases,
   facets: [
     {
       facet: Facet.spec,
@@ -162,6 +109,7 @@ export const releaseParts: TableDescription<PartRow, ReleasePart> = plainTable({
       property: 'before',
       versionProperty: 'desiredVersion',
       isDeletable: true,
+      levelOf: specLevel,
     },
     {
       facet: Facet.status,
@@ -178,7 +126,6 @@ export const releaseParts: TableDescription<PartRow, ReleasePart> = plainTable({
       property: 'variables',
       versionProperty: 'networkVersion',
       isDeletable: true,
-      levelOf: () => featureLevel.variables,
     },
   ],
   keys: ({ spec }) => [stackKey(spec.stack), releaseKey(spec.releaseId)],
@@ -192,7 +139,6 @@ interface KeptObjectRow extends BaseRow {
 
 export const keptObjects: TableDescription<KeptObjectRow, KeptObject> = plainTable({
   kind: 'keptObject',
-  level: featureLevel.heldReleases,
   facets: [
     {
       facet: Facet.spec,

@@ -1,7 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Facet, newTaskAddress, Table, type TaskStatus } from '../../../proto/gen/objects.ts';
-import type { Task, TaskDesired, TaskNetwork, TaskPlacement } from '../../../proto/gen/objects.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
+import type { Task, TaskNetwork, TaskPlacement } from '../../../proto/gen/objects.ts';
+import { levelNeeded } from '../levels.ts';
 import type { SpecRevisionRow, TaskRow } from '../rows.ts';
 import { versionIn, type RowLookup, type TableDescription } from '../table-description.ts';
 import {
@@ -13,19 +13,17 @@ import {
   taskObject,
   taskRowOf,
 } from '../task-row.ts';
-import { portsLevel } from './services.ts';
+import { portsLevel } from './spec-level.ts';
 
 /** Task rows are flat to save memory (task-row.ts), and have an index of their own (task-index.ts). */
 export const tasks: TableDescription<TaskRow, Task> = {
   kind: 'task',
-  level: featureLevel.base,
+  isInRowObject: true,
   facets: [
     {
       facet: Facet.desired,
       kind: 'taskDesired',
       version: (row) => row.desiredVersion,
-      levelOf: (value: TaskDesired) =>
-        levelNeeded({ moves: value.move !== undefined, nodeHealth: value.move?.standIn === true }),
       put: putTaskDesired,
     },
     {
@@ -33,11 +31,6 @@ export const tasks: TableDescription<TaskRow, Task> = {
       kind: 'taskPlacement',
       isDeletable: true,
       version: (row) => row.placementVersion,
-      levelOf: (value: TaskPlacement) =>
-        levelNeeded({
-          containerOptions: value.genericResources.length > 0,
-          statusCodes: value.explanationCode !== '',
-        }),
       put: (row, value: TaskPlacement | undefined, at, lookup) =>
         putTaskPlacement(row, value && internPlacement(lookup, value), at),
     },
@@ -56,13 +49,7 @@ export const tasks: TableDescription<TaskRow, Task> = {
       levelOf: (value: TaskStatus) =>
         Math.max(
           portsLevel(value),
-          levelNeeded({
-            readiness: value.readiness !== undefined,
-            databaseReturns: Boolean(value.readiness?.hasListened),
-            earlyChecks: Boolean(value.readiness?.earlyCheck),
-            restartsInPlace: value.restart !== undefined,
-            statusCodes: value.output !== '' || value.notice !== '' || value.errorCode !== '',
-          }),
+          levelNeeded({ databaseReturns: Boolean(value.readiness?.hasListened) }),
         ),
       put: putTaskStatus,
     },

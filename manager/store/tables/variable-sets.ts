@@ -4,7 +4,6 @@ import {
   type VariableSet,
   type VariableSetSpec,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -17,7 +16,6 @@ export interface VariableSetRow extends BaseRow {
 
 export const variableSets: TableDescription<VariableSetRow, VariableSet> = plainTable({
   kind: 'variableSet',
-  level: featureLevel.variables,
   facets: [
     {
       facet: Facet.spec,

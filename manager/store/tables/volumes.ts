@@ -1,5 +1,4 @@
 import {
-  Conversion,
   Facet,
   newVolumeHome,
   type BackupState,
@@ -7,7 +6,6 @@ import {
   type VolumeHome,
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -29,7 +27,6 @@ export function homeKey(nodeId: string): string {
 
 export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
   kind: 'volume',
-  level: featureLevel.volumes,
   facets: [
     {
       facet: Facet.desired,
@@ -38,16 +35,6 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'operation',
       versionProperty: 'desiredVersion',
       isDeletable: true,
-      levelOf: ({ replacedId, stack, errorCode, conversion, ...rest }: VolumeOperation) =>
-        levelNeeded({
-          waitingOperations: rest.waitingSinceMs > 0 || rest.wasReady || rest.followsId !== '',
-          restoredBackups: rest.restored !== undefined,
-          checkpoints: rest.rollbackOf !== '' || rest.source !== undefined,
-          missedJobs: rest.missedRuns.length > 0,
-          statusCodes: errorCode !== '',
-          standbys: conversion !== Conversion.conversionNone,
-          restoreUndo: replacedId !== '' || stack !== '',
-        }),
     },
     {
       facet: Facet.placement,
@@ -56,18 +43,6 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'home',
       versionProperty: 'placementVersion',
       empty: newVolumeHome,
-      levelOf: (value: VolumeHome) =>
-        levelNeeded({
-          missedJobs: value.missedRuns.length > 0,
-          missedSince: value.missedSinceMs > 0,
-          vanishedData: value.hadData,
-          standbyChecks: value.standby?.check !== undefined,
-          nodeMachines: value.machineId !== '',
-          standbys:
-            value.standby !== undefined ||
-            value.staleCopyIds.length > 0 ||
-            value.givenUpCopyIds.length > 0,
-        }),
     },
     {
       facet: Facet.status,
@@ -76,16 +51,6 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'backups',
       versionProperty: 'statusVersion',
       isDeletable: true,
-      levelOf: (value: BackupState) =>
-        levelNeeded({
-          timeSteps: value.series !== '',
-          statusCodes: value.output !== '',
-          memorySaves: value.success?.unsaved !== undefined,
-          dumpScopes: Boolean(value.success?.hasFiles),
-          risks: value.isOptedOut || Boolean(value.success?.storageHost),
-          backupCare:
-            (value.checks ?? value.success?.pause ?? value.skippedHousekeeping) !== undefined,
-        }),
     },
   ],
   keys: ({ home }) => [homeKey(home.nodeId)],

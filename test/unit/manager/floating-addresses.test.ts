@@ -6,7 +6,6 @@ import { takeOver } from '../../../manager/backup/restore.ts';
 import { AddressControl } from '../../../manager/controlapi/cluster/address-control.ts';
 import { addressFindings } from '../../../manager/reports/problems/addresses.ts';
 import { floatingGroups, isSameMember } from '../../../manager/specs/floating.ts';
-import { minLevelOf } from '../../../manager/store/min-level.ts';
 import { newAddressCheck } from '../../../proto/gen/floating.ts';
 import { newFloatingReport, newPortProbe, NodeState } from '../../../proto/gen/objects.ts';
 import { context } from '../../lib/manager/control-rig.ts';
@@ -68,11 +67,11 @@ test.each([
   expect(proposer.requests).toEqual([]);
 });
 
-test("add avoids the hosts' router ids, needs level 4, and is idempotent", async () => {
+test("add avoids the hosts' router ids and is idempotent", async () => {
   const { rig, add, proposer, problems } = setUp({ routerIds: Uint8Array.of(254) });
   await add();
   expect(await add()).toBe(`${address} on n1 (standby: n2)\n`);
-  expect(proposer.requests.map((set) => minLevelOf(set))).toEqual([4]);
+  expect(proposer.requests).toHaveLength(1);
   expect(floatingGroups(rig.view)).toMatchObject([{ routerId: 253 }]);
   expect(problems()).toBe('');
 });

@@ -13,7 +13,6 @@ import { isStateBehind, stateMark } from '../../../../manager/releases/stored-st
 import { encryptionFindings } from '../../../../manager/reports/problems/encryption.ts';
 import { findRisks } from '../../../../manager/reports/risks/risk-list.ts';
 import { meshOf } from '../../../../manager/specs/mesh.ts';
-import { minLevelOf } from '../../../../manager/store/min-level.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { readClusterSpec } from '../../../../node/httpapi/shapes/cluster.ts';
 import { newJoinRequest } from '../../../../proto/gen/managers.ts';
@@ -249,11 +248,10 @@ describe('encryption off', () => {
 });
 
 describe('an encrypted cluster', () => {
-  test('stays so through a swarm update and a forced recovery, at level 4', async () => {
+  test('stays so through a swarm update and a forced recovery', async () => {
     const rig = await encrypted();
     const cluster = rig.view.cluster();
     const { ops } = recoverySet(rig.view, { nodeId: 'n1', raftId: 1, recoversAs: 9 }, 'set');
-    expect(minLevelOf({ reads: [], ops })).toBe(4);
     rig.fixture.change({ ops: ops.slice(0, 1) });
     rig.fixture.change(updateClusterChange(cluster, cluster.specVersion, readClusterSpec()));
     expect(await rig.state()).toBe('on');

@@ -4,13 +4,9 @@
 // stored field or a row's property fails here. In `v1-upgraded-nodes-log` nodes report fields that version 1 keeps as unknown bytes.
 import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import { minLevelOf } from '../../../../manager/store/min-level.ts';
 import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
 import { Store } from '../../../../manager/store/store.ts';
-import { decodeBatch, type PutValue } from '../../../../proto/gen/changeset.ts';
-import { codecOf, filledMessage, messageSchema, type AnyMessage } from '../../../lib/contract.ts';
-import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 /** Reads a golden file, in which each line encodes one log entry or one snapshot chunk. */
 async function linesOf(name: string): Promise<string[]> {
@@ -72,40 +68,4 @@ describe.each(['v1', 'v1-upgraded-nodes'])('what version 1 wrote (%s)', (name) =
     expectSnapshot(store, records);
     expect(store.check).toEqual(replay(await linesOf(`${name}-log`)).check);
   });
-});
-
-/** For each field below message `name` that `released` lacks: its path, and a message in which only that field is set. */
-function* newFields(name: string, released: AnyMessage): Generator<[string, AnyMessage]> {
-  const { create, encode } = codecOf(name);
-  for (const member of messageSchema(name).members) {
-    if (member.kind !== 'field') continue;
-    const { name: field, type, shape } = member.field;
-    if (encode(create({ [field]: released[field] })).length === 0) {
-      yield [field, create({ [field]: filledMessage(name)[field] })];
-    } else if (type.kind === 'message') {
-      const [inner] = [released[field]].flat() as [AnyMessage];
-      for (const [path, value] of newFields(type.name, inner))
-        yield [`${field}.${path}`, create({ [field]: shape === 'repeated' ? [value] : value })];
-    }
-  }
-}
-
-it('a stored field that version 1 lacks needs level 2, unless it is in the node description', async () => {
-  const puts = (await linesOf('v1-log'))
-    .flatMap((line) => decodeBatch(bytesOf(line)).sets)
-    .flatMap(({ ops }) => ops)
-    .flatMap(({ op }) => (op?.kind === 'put' ? (op.value.value ?? []) : []));
-  const levels = puts.flatMap(({ kind, value }) => {
-    const message = kind.replace(/^./, (first) => first.toUpperCase());
-    return [...newFields(message, { ...value })].map(([path, only]) => {
-      const op = putValue('id', { kind, value: only } as unknown as PutValue);
-      return { path: `${kind}.${path}`, level: minLevelOf({ reads: [], ops: [op] }) };
-    });
-  });
-  expect(levels).toContainEqual({ path: 'serviceSpec.task.container.secrets', level: 2 });
-  // Version 1 would compute another checksum for such a field. Give its facet a `levelOf` in manager/store/tables.
-  const unguarded = levels.filter(
-    ({ path, level }) => level < 2 && !path.startsWith('nodeStatus.description.'),
-  );
-  expect(unguarded).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { configBucket, networkBucket, secretBucket } from '../../../../manager/store/buckets.ts';
 import { minLevelOf } from '../../../../manager/store/min-level.ts';
-import { createOp, deleteOp, homeOf, readBucket, readOf } from '../../../../manager/store/ops.ts';
+import { createOp, deleteOp, readBucket } from '../../../../manager/store/ops.ts';
 import { PendingView } from '../../../../manager/store/pending-view.ts';
 import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
@@ -13,7 +13,6 @@ import {
   newCluster,
   newClusterLifecycle,
   newNetwork,
-  newNode,
   newNodeTunnel,
   newSecret,
   newService,
@@ -21,7 +20,6 @@ import {
   Table,
 } from '../../../../proto/gen/objects.ts';
 import {
-  EndpointMode,
   newAttachmentSpec,
   newContainerSpec,
   newEndpointSpec,
@@ -31,9 +29,6 @@ import {
   newSecretSpec,
   newServiceSpec,
   newTaskSpec,
-  PortProtocol,
-  PublishMode,
-  type PortConfig,
 } from '../../../../proto/gen/specs.ts';
 import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
@@ -142,42 +137,13 @@ describe('a store at level 2', () => {
   });
 });
 
-function publish(port: Partial<PortConfig>) {
-  const endpoint = newEndpointSpec({ ports: [newPortConfig(port)] });
-  return putValue('web', { kind: 'serviceSpec', value: newServiceSpec({ endpoint }) });
-}
-
-const dnsrr = newServiceSpec({ endpoint: newEndpointSpec({ mode: EndpointMode.dnsrr }) });
-const job = newServiceSpec({ mode: { mode: { kind: 'globalJob', value: {} } } });
-
 test.each([
-  ['the founding of a cluster', 1, { ops: [cluster, network] }],
-  ['a node', 1, { ops: [createOp({ kind: 'node', value: newNode({ id: 'n' }) })] }],
-  ['a TCP ingress port', 1, { ops: [publish({})] }],
-  [
-    'a UDP host port',
-    1,
-    { ops: [publish({ protocol: PortProtocol.udp, publishMode: PublishMode.host })] },
-  ],
-  ['dnsrr without a network', 1, { ops: [putValue('web', { kind: 'serviceSpec', value: dnsrr })] }],
-  ['a UDP ingress port', 2, { ops: [publish({ protocol: PortProtocol.udp })] }],
-  [
-    'a service that uses a secret',
-    2,
-    { ops: [createOp({ kind: 'service', value: newService({ spec: using }) })] },
-  ],
-  ['a job', 2, { ops: [putValue('web', { kind: 'serviceSpec', value: job })] }],
-  ['a secret', 2, { ops: [blob('secret')] }],
-  ['a new network', 2, { ops: [network] }],
-  ['the removal of a network', 2, { ops: [deleteOp(Table.networks, 'net')] }],
-  ['a tunnel address', 2, { ops: [putValue('n', { kind: 'nodeTunnel', value: tunnel })] }],
-  [
-    'a node with a tunnel address',
-    2,
-    { ops: [createOp({ kind: 'node', value: newNode({ network: tunnel }) })] },
-  ],
-  ['a read of a tunnel address', 2, { reads: [readOf({ ...homeOf.nodeTunnel, key: 'n' }, 0)] }],
-  ['a read of the bucket of a config', 2, { reads: [readBucket(configBucket('x'), 0)] }],
-])('%s needs level %i', (_, level, set) => {
-  expect(minLevelOf({ reads: [], ops: [], ...set })).toBe(level);
+  [{}, 1],
+  [{ admitsContainers: true }, 8],
+])('a spec with the port %j needs level %i', (port, level) => {
+  const endpoint = newEndpointSpec({ ports: [newPortConfig(port)] });
+  const ops = [
+    createOp({ kind: 'service', value: newService({ spec: newServiceSpec({ endpoint }) }) }),
+  ];
+  expect(minLevelOf({ reads: [], ops })).toBe(level);
 });

@@ -5,7 +5,6 @@ import { expect, test } from 'vitest';
 
 import { systemCalendar as calendar } from '../../../../common/platform/calendar.ts';
 import { clusterEvents } from '../../../../manager/controlapi/events/cluster-events.ts';
-import { encodeSet } from '../../../../manager/proposer/encode-set.ts';
 import { checkpointKeptMs } from '../../../../manager/releases/checkpoints/retention.ts';
 import { Backlog } from '../../../../manager/reports/events/backlog.ts';
 import { EventRecorder } from '../../../../manager/reports/events/recorder.ts';
@@ -212,12 +211,6 @@ test('a snapshot carries the record of the steps', () => {
   installer.step(100);
   const { time, contentChecksum } = installer.finish();
   expect([time, contentChecksum]).toEqual([rig.store.state.time, rig.store.check.content]);
-});
-
-test('a step needs level 5', () => {
-  const actor = { kind: 'controller', name: 'clock' };
-  const set = { id: 's', actor, reads: [], claims: [], ops: [], timeStep: newTimeStep() };
-  expect([4, 5].map((level) => encodeSet(set, level).kind)).toEqual(['refused', 'encoded']);
 });
 
 test('every stored time has a kind in stored-times.ts, unless it is no cluster time', () => {

@@ -1,9 +1,5 @@
 import { describe, expect, test } from 'vitest';
 
-import { createTokenChange } from '../../../../manager/controlapi/tokens/api-token.ts';
-import { minLevelOf } from '../../../../manager/store/min-level.ts';
-import { Store } from '../../../../manager/store/store.ts';
-import { newApiTokenSpec } from '../../../../proto/gen/specs.ts';
 import { StacksRig } from '../../../lib/stacks-rig.ts';
 
 const tokenOf = (stacks, grants = []) => ({ role: 'operator', scope: { stacks, grants } });
@@ -34,11 +30,6 @@ describe('creating a token', () => {
     const rig = new StacksRig();
     await rig.http.ask('POST', '/shoal/stack-tokens', { body: request });
     expect(await rig.must('GET', '/shoal/tokens')).toMatchObject([request]);
-  });
-
-  test('needs level 4, because an older manager would ignore the limit', () => {
-    const spec = newApiTokenSpec({ name: 'ci', role: 'operator', stacks: ['shop'] });
-    expect(minLevelOf(createTokenChange(new Store().view, 't', spec))).toBe(4);
   });
 
   test.each([

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 
-import { minLevelOf } from '../../../../../manager/store/min-level.ts';
 import { context } from '../../../../lib/manager/control-rig.ts';
 import { NotifyRig, problem } from '../../../../lib/manager/notify-rig.ts';
 
@@ -61,10 +60,6 @@ test('a refused recipient is a problem, and the others get no mail twice', async
   rig.answers = {};
   await rig.test();
   expect(rig.failures).toEqual([]);
-});
-
-test('needs a level at which no older manager can lead', async () => {
-  expect(minLevelOf((await start()).proposer.requests[0])).toBe(6);
 });
 
 test.each([

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 
 import { newestLevel } from '../../../../../manager/store/levels.ts';
-import { minLevelOf } from '../../../../../manager/store/min-level.ts';
 import { createOp } from '../../../../../manager/store/ops.ts';
 import { newCluster, newClusterLifecycle, ReleaseState } from '../../../../../proto/gen/objects.ts';
 import { newClusterSpec, newServiceSpec } from '../../../../../proto/gen/specs.ts';
@@ -109,9 +108,4 @@ test.each([
   const message = await (await start()).update(settings).catch(String);
   expect(message).toContain(text);
   expect(message).not.toContain('hush');
-});
-
-test('limits and updates need a level at which no older manager can lead', async () => {
-  expect(minLevelOf((await start({ Stacks: ['shop'] })).rig.proposer.requests[0])).toBe(7);
-  await expect((await start({}, 6)).update({ Hold: '5m' })).rejects.toThrow('upgrade all managers');
 });

@@ -9,7 +9,6 @@ import {
   incidentsMax,
   surplusIncidents,
 } from '../../../../../manager/reports/timeline/incident-bounds.ts';
-import { minLevelOf } from '../../../../../manager/store/min-level.ts';
 import { IncidentKind, newTaskPlacement } from '../../../../../proto/gen/objects.ts';
 import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
@@ -50,7 +49,6 @@ test("a late report has its true time, whatever the node's clock says, and count
     '00:10:00 task db.1 ran out of memory on n1: a process in the container was killed when the node had no memory left, and the service has no limit',
   ]);
   expect(rig.entries().map(({ ExitCode }) => ExitCode)).toEqual([137, 1, undefined]);
-  expect(minLevelOf(rig.proposer.requests[0])).toBe(7);
   expect(marksOf(rig.entries()).map(({ Kind }) => Kind)).toEqual(['kill', 'crash', 'kill']);
   expect(marksOf(rig.entries(), 'n2')).toEqual([]);
 
