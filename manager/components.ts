@@ -459,7 +459,7 @@ export class Components {
   }
 
   /** What the leader of `term` runs outside the control loop. A job that throws stops the manager. */
-  leaderJobs(term: number): Jobs {
+  leaderJobs(term: number, storedLevel: number): Jobs {
     const parts = { ...this.#jobParts(), streams: this.#locationGuard, trees: this.trees };
     const { notify } = parts;
     const problems: NotificationParts['problems'] = () => this.api.problems.ofLeader();
@@ -468,7 +468,7 @@ export class Components {
       term,
     );
     return {
-      time: (signal) => this.#newTimeKeeper(term).run(signal),
+      time: (signal) => this.#newTimeKeeper(term).run(storedLevel, signal),
       liveness: (signal) => this.dispatcher.lead(term, signal),
       membership: (signal) => this.membership.lead(term, signal),
       certificates: (signal) => this.#certificates?.lead(term, signal),

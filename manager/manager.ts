@@ -3,6 +3,7 @@ import { noMetrics } from '../common/ports/metrics.ts';
 import type { RpcHandler } from '../common/ports/rpc.ts';
 import type { ConnectionServer } from '../common/ports/streams.ts';
 import { ShoalError } from '../common/pure/errors.ts';
+import { belowFloor, floorLevel } from '../common/pure/feature-levels.ts';
 import { awaitSignal } from '../common/run/await-signal.ts';
 import { sleepAwake } from '../common/run/awake-sleep.ts';
 import { withStallLimit } from '../common/run/deadline.ts';
@@ -22,8 +23,8 @@ import type { ManagerParts } from './parts.ts';
 import type { SetRequest } from './proposer/port.ts';
 import { leaderlessMs, type GroupMessage } from './proposer/proposer.ts';
 import { droppedError } from './proposer/submit.ts';
+import { raiseToFloor } from './membership/raise-to-floor.ts';
 import { managersOf } from './rpc/peer-managers.ts';
-import { hasFeature } from './store/levels.ts';
 import type { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
 import { watchStaleStore } from './agents/dispatcher/stale-store.ts';
@@ -88,6 +89,7 @@ export class Manager implements AsyncDisposable {
   /** A problem that the operator should fix, if any. */
   get warning(): string | undefined {
     const warnings = [this.#publisher?.warning, this.#components.lego?.warning];
+    if (this.#isBelowFloor) warnings.push(belowFloor('this cluster'));
     return warnings.filter((warning) => warning !== undefined).join('; ') || undefined;
   }
 
@@ -131,6 +133,7 @@ export class Manager implements AsyncDisposable {
   async #begin(signal: AbortSignal): Promise<void> {
     const { bootstrap, knownManagers, recoversAs } = this.#parts;
     await this.#components.proposer.ready(signal);
+    this.#admitLastRelease();
     if (bootstrap !== undefined) {
       this.#noteEvents();
       await this.#awaitOwnElection(signal);
@@ -270,13 +273,18 @@ export class Manager implements AsyncDisposable {
   async #runLeadership(term: number, signal: AbortSignal): Promise<void> {
     await using leading = new TaskGroup(signal);
     this.#leading = leading;
-    leading.spawn('controllers', (inner) => this.#components.controlLoop().lead(term, inner));
     leading.spawn('cpu use', (inner) => this.#components.cpu.run(inner));
     leading.spawn('callers', (inner) => this.#components.callers.run(inner));
     leading.spawn('jobs', async (inner) => {
       // This manager may win an election before the log replay has completed its store.
       await awaitSignal(this.#begun.promise, inner);
-      await runJobs(inner, this.#components.leaderJobs(term));
+      const { proposer, newSetId } = this.#components;
+      const { clock } = this.#parts;
+      const storedLevel = await raiseToFloor({ proposer, newSetId, clock }, term, inner);
+      await runJobs(inner, {
+        controllers: (job) => this.#components.controlLoop().lead(term, job),
+        ...this.#components.leaderJobs(term, storedLevel),
+      });
     });
     try {
       await leading.settle();
@@ -336,10 +344,22 @@ export class Manager implements AsyncDisposable {
     }
   }
 
-  /** Keeps the peer addresses, the Raft membership and the rate of heartbeats in sync with the store. */
+  /**
+   * Below the floor, a manager of the last release cannot be told from an older one. This manager
+   * could then win an election, raise the level, and so stop the older ones.
+   */
+  #admitLastRelease(): void {
+    if (!this.#isBelowFloor) this.#parts.consensus.post({ kind: 'admitLastRelease' });
+  }
+
+  get #isBelowFloor(): boolean {
+    return this.view.cluster() !== undefined && this.view.level < floorLevel;
+  }
+
+  /** Keeps the peer addresses and the Raft membership in sync with the store. */
   #followNodes(): void {
     const look = (): void => {
-      if (hasFeature(this.view, 'idleHeartbeats')) this.#parts.consensus.post({ kind: 'mayIdle' });
+      this.#admitLastRelease();
       this.#components.others.update(managersOf(this.view), this.view);
       this.#components.membership.look();
     };

@@ -20,7 +20,6 @@ import { createOp, deleteOp, giveBack, homeOf, putOp, take } from '../store/ops.
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { applyChanges, type BackupState, type Change, type Restorer } from './restore.ts';
-import { hasFeature } from '../store/levels.ts';
 
 /** The cluster id, the root CA and the join tokens of a rehearsal. */
 interface NewIdentity extends Pick<
@@ -122,9 +121,7 @@ function replaceIdentity(
   // A project that names the original must not reach the rehearsal.
   const { clusterName: original } = cluster.spec;
   const clusterName = original === '' ? 'rehearsal' : `${original.slice(0, 54)}-rehearsal`;
-  const spec = hasFeature(store.view, 'clusterNames')
-    ? { ...cluster.spec, clusterName }
-    : cluster.spec;
+  const spec = { ...cluster.spec, clusterName };
   return [
     {
       claims: claims.map(({ space, key }) => giveBack(space, key, cluster.id)),

@@ -22,7 +22,6 @@ import { servicesWithMounts, slotUsesOf, volumeRow } from '../volumes/rules/user
 import { describeContent } from '../releases/contents.ts';
 import { activeRelease, releaseTitle } from '../specs/stack.ts';
 import { whyNotRehearsed } from '../specs/rehearsal-mounts.ts';
-import { hasFeature } from '../store/levels.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted, listed } from '../reports/timeline/names.ts';
@@ -30,6 +29,9 @@ import { shrinkWarning, snapshotText } from '../volumes/backup/shrunk-snapshot.t
 import { nodeAddresses, rehearsalWarnings } from './rehearsal.ts';
 import type { Survey, SurveyedVolume } from './survey.ts';
 import { migrationsAfter } from '../releases/missed-jobs.ts';
+
+/** A backup of a lower level, which 0.3.0 made, has no file trees. */
+const treeBackupsLevel = 4;
 
 /** The request, and what the restoring node has found out. */
 export interface RestoreSetting {
@@ -142,7 +144,7 @@ function missingVolume(
 }
 
 function missingContents({ contents, state }: Survey): readonly string[] {
-  const isOld = !hasFeature(state.store.view, 'clusterRestores');
+  const isOld = state.store.view.level < treeBackupsLevel;
   const lacking = contents.filter(({ snapshot }) => snapshot === undefined);
   const needed = lacking.filter(({ services }) => services.length > 0);
   const lines = needed.map((one) => {

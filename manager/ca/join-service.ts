@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { PeerIdentity } from '../../common/ports/identity.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { belowFloor, floorLevel } from '../../common/pure/feature-levels.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { NodeId, SetId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
@@ -95,6 +96,7 @@ export class JoinService {
   async join(request: JoinRequest, peer: PeerIdentity, signal: AbortSignal): Promise<JoinResponse> {
     await this.#awaitLeader(signal);
     const role = this.#roleOf(request.token);
+    if (request.levelMax < floorLevel) throw new ShoalError('levelTooLow', belowFloor('this node'));
     await this.#requireKey(request.publicKey);
     requireAvailability(request.availability);
     requireCanFollow(this.#cluster(), request.levelMax);

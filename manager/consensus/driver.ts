@@ -149,8 +149,8 @@ export class ConsensusDriver {
       case 'alive':
         this.#watch?.heardMain();
         return;
-      case 'mayIdle':
-        this.#watch?.allowIdling();
+      case 'admitLastRelease':
+        this.#ports.peers.admitLastRelease?.();
         return;
       case 'readBarrier':
         this.#reads.add(message.requestId);

@@ -65,8 +65,6 @@ export class GroupWatch {
   readonly #heardMs = new Map<number, number>();
   #toldMs = 0;
   #toldProgress = '';
-  /** True once no member can be of a release that needs a busy leader's rate of heartbeats. */
-  #mayIdle = false;
   #busyMs = 0;
   #appliedIndex = 0;
   #toldWriteMs = 0;
@@ -93,14 +91,10 @@ export class GroupWatch {
     this.#parts = parts;
   }
 
-  allowIdling(): void {
-    this.#mayIdle = true;
-  }
-
   /** True if nothing needs a tick for `idleTicks`. Elections, writes and stalls are timed by single ticks. */
   get isIdle(): boolean {
     const { electionMs, member, tickMs, timing } = this.#parts;
-    if (!this.#mayIdle || this.#awakeMs - this.#busyMs < idleTimeouts * electionMs) return false;
+    if (this.#awakeMs - this.#busyMs < idleTimeouts * electionMs) return false;
     return member.leadership.self || timing.heldMs >= idleTicks * tickMs;
   }
 
@@ -237,9 +231,7 @@ export class GroupWatch {
   #isActive(id: number, timeouts = 1): boolean {
     const { clock, electionMs, tickMs, timing } = this.#parts;
     const silentMs = clock.nowMs() - (this.#heardMs.get(id) ?? -Infinity);
-    return (
-      silentMs <= timeouts * electionMs + timing.lagMs + (this.#mayIdle ? idleTicks * tickMs : 0)
-    );
+    return silentMs <= timeouts * electionMs + timing.lagMs + idleTicks * tickMs;
   }
 
   #tellHeard(): void {

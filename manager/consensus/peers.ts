@@ -30,6 +30,8 @@ export interface Peers {
   update(peers: readonly PeerAddress[], removed: readonly number[], self?: string): void;
   /** Sets the cluster incarnation and the former managers; see `incarnation` in `port.ts`. */
   belong(belonging: Belonging): void;
+  /** Lets peers of the last release connect. Absent from a transport that has no versions. */
+  admitLastRelease?(): void;
   /** Replaces this member's TLS credentials after a certificate renewal. */
   renew(credentials: PeerCredentials): void;
   /**

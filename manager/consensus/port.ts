@@ -107,8 +107,8 @@ export type ToConsensus =
   | { readonly kind: 'readBarrier'; readonly requestId: number }
   /** The response to `progress`. A leader whose main thread does not respond steps down. */
   | { readonly kind: 'alive' }
-  /** Every member accepts the slower heartbeats of an idle leader. Sent after `replayed`. */
-  | { readonly kind: 'mayIdle' }
+  /** The stored level is not below the floor, so peers of the last release may connect. */
+  | { readonly kind: 'admitLastRelease' }
   /** The main thread has applied the log up to `index`. */
   | { readonly kind: 'applied'; readonly index: number }
   /** Flow control: the main thread can accept this many more entries and bytes. */

@@ -15,6 +15,8 @@ import { mayMigrate, tieOf, type Tie } from './tie.ts';
 import { healthOf, isStalled } from './node-health.ts';
 import { isSticky } from './sticky-node.ts';
 import { isGrouped, membersWith } from '../volumes/rules/groups.ts';
+import { isFormerNode } from '../store/cluster-restore.ts';
+import { isBelowFloor } from '../store/levels.ts';
 import { isJobSpec } from '../store/job.ts';
 import { hasFeature } from '../store/levels.ts';
 import { mustStayUp } from '../specs/serving.ts';
@@ -39,7 +41,7 @@ export type Course =
   | { readonly action: 'restartHere'; readonly cause: 'reboot' | 'onlyNode' }
   | {
       readonly action: 'wait';
-      readonly cause: 'home' | 'group' | 'unrecorded' | 'suspect' | 'impaired' | 'dead';
+      readonly cause: 'home' | 'group' | 'unrecorded' | 'refused' | 'suspect' | 'impaired' | 'dead';
     }
   | { readonly action: 'replace'; readonly cause: NodeLoss };
 
@@ -72,6 +74,7 @@ const table: readonly Row[] = [
     { action: 'wait', cause: 'unrecorded' },
     (one) => one.tie.isUnrecorded && isDown(one.node) && hasStarted(one) && one.task.slot > 0,
   ],
+  [{ action: 'wait', cause: 'refused' }, mayWriteOnRefusedNode],
   [{ action: 'restartHere', cause: 'onlyNode' }, (one) => isDown(one.node) && hasOnlyNode(one)],
   [
     { action: 'wait', cause: 'suspect' },
@@ -154,6 +157,13 @@ function staysForDatabase(one: Case): boolean {
 
 function waitsForReboot({ view, task, tie }: Case): boolean {
   return tie.writes || tie.home !== 'free' || !hasOtherNode(view, task);
+}
+
+/** A node below the floor gets no session, so it is down while its containers run. A drain gives it up. */
+function mayWriteOnRefusedNode(one: Case): boolean {
+  const { view, task, node } = one;
+  if (!isBelowFloor(node.status.description) || !isDown(node) || isDrained(one)) return false;
+  return task.slot > 0 && hasStarted(one) && mayMigrate(view, task) && !isFormerNode(view, node.id);
 }
 
 function hasOnlyNode(one: Case): boolean {

@@ -11,17 +11,24 @@ import type { StoreView } from '../store/view.ts';
  * @param newest the highest level that this version supports.
  */
 export function planLevel(view: StoreView, newest: number): Draft | undefined {
-  const cluster = view.cluster();
-  if (cluster === undefined || view.level >= newest) return undefined;
+  if (view.level >= newest) return undefined;
   const managers = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
   const level = view.level + 1;
-  if (!managers.every(({ status }) => canManage(status.description?.levelMax, level)))
-    return undefined;
+  const isSupported = managers.every(({ status }) =>
+    canManage(status.description?.levelMax, level),
+  );
+  return isSupported ? levelChange(view, level) : undefined;
+}
+
+/** The change set that raises the cluster to `level`. */
+export function levelChange(view: StoreView, level: number): Draft | undefined {
+  const cluster = view.cluster();
+  if (cluster === undefined) return undefined;
   const facet = { ...homeOf.clusterLifecycle, key: cluster.id };
   const value = { ...cluster.lifecycle, level };
   return {
     reason: reasonAs('level', level),
-    // Also depend on the set of nodes, because an older manager may join meanwhile.
+    // Also depend on the set of nodes, because a manager of the last release may join meanwhile.
     reads: [
       readOf(facet, cluster.lifecycleVersion),
       readBucket(nodesBucket, view.bucketVersion(nodesBucket)),

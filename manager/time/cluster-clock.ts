@@ -1,5 +1,4 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { hasFeature } from '../store/levels.ts';
 import { timeSlackMs } from '../store/time/step-plan.ts';
 import type { StoreView } from '../store/view.ts';
 
@@ -12,12 +11,12 @@ const commitMs = 5000;
  */
 export class ClusterClock implements Clock {
   readonly host: Clock;
-  readonly #view: Pick<StoreView, 'clusterMs' | 'level'>;
+  readonly #view: Pick<StoreView, 'clusterMs'>;
   #storeMs = 0;
   /** Cluster time minus monotonic time. */
   #offsetMs = 0;
 
-  constructor(host: Clock, view: Pick<StoreView, 'clusterMs' | 'level'>) {
+  constructor(host: Clock, view: Pick<StoreView, 'clusterMs'>) {
     this.host = host;
     this.#view = view;
   }
@@ -29,7 +28,7 @@ export class ClusterClock implements Clock {
   wallMs(): number {
     const [hostMs, steadyMs] = [this.host.wallMs(), this.steadyMs()];
     const isNear = Math.abs(hostMs - steadyMs) <= timeSlackMs;
-    return isNear || !hasFeature(this.#view, 'timeSteps') ? hostMs : steadyMs;
+    return isNear ? hostMs : steadyMs;
   }
 
   /** The store's time, advanced by the monotonic clock since it was first read. The proposer reads it after each apply. */

@@ -5,7 +5,6 @@ import { catchUp } from '../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../leader/leader-writer.ts';
 import { activeRelease } from '../specs/stack.ts';
 import { agreeing, betterTime, type ClockReading } from '../specs/clock-vote.ts';
-import { hasFeature } from '../store/levels.ts';
 import { isImpossible, timeSlackMs } from '../store/time/step-plan.ts';
 import { mapTimes } from '../store/time/stored-times.ts';
 import type { StoreView } from '../store/view.ts';
@@ -20,7 +19,9 @@ const voteMs = 10_000;
 const releaseWaitMs = 3_600_000;
 /** A lone manager that starts after a shorter gap was probably just off. */
 const outageMs = 86_400_000;
-/** The tables to which older releases, and jobs that ran during a step, write times of their own. */
+/** A state that was stored below this level has never had a step, so its time may be wrong. */
+const timeStepsLevel = 5;
+/** The tables that can hold a host's own time: from a job that ran during a step, or from a state below `timeStepsLevel`. */
 const jobTables = [
   Table.volumes,
   Table.backupRepositories,
@@ -53,11 +54,12 @@ export class TimeKeeper {
     this.#writer = new LeaderWriter(parts, term, 'clock');
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { clock, proposer } = this.#parts;
-    this.#hasUpgraded = !hasFeature(proposer.view, 'timeSteps');
+  /** @param storedLevel the cluster's level before this leader raised it */
+  async run(storedLevel: number, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
+    this.#hasUpgraded = storedLevel < timeStepsLevel;
     for (; ; await clock.sleep(pollDelayMs(clock, pollMs), signal)) {
-      if (!hasFeature(proposer.view, 'timeSteps') || this.#plan() === undefined) continue;
+      if (this.#plan() === undefined) continue;
       await catchUp(this.#parts, signal);
       const timeStep = this.#plan();
       if (timeStep === undefined) continue;

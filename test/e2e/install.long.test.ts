@@ -109,6 +109,11 @@ describe('the Debian package', () => {
     ]);
   });
 
+  test('refuses to replace a running daemon that is older than the last release', async () => {
+    expect(await systemdCalls('preinst', 'upgrade', '0.7.0')).toEqual([]);
+    await expect(systemdCalls('preinst', 'upgrade', '0.6.0')).rejects.toThrow('stop the daemons');
+  });
+
   test('an upgrade keeps the container and the proxy, and a mount of the socket directory works again', async () => {
     const [containers, proxy] = [await host.containers(), await host.node.proxyPid()];
     await dpkg('--install', sources.deb);
@@ -181,15 +186,16 @@ async function dpkg(...args: readonly string[]): Promise<void> {
 }
 
 /** Runs an installed maintainer script where systemd seems to run, with mocks of its tools. @returns the calls */
-async function systemdCalls(script: string, action: string): Promise<readonly string[]> {
+async function systemdCalls(script: string, ...args: string[]): Promise<readonly string[]> {
   const mocks = await mkdtemp(join(directory, 'mocks-'));
   await writeFile(join(mocks, 'calls'), '');
   for (const name of ['systemctl', 'deb-systemd-helper', 'deb-systemd-invoke']) {
     await writeFile(join(mocks, name), `#!/bin/sh\necho ${name} "$@" >>calls\n`, { mode: 0o755 });
   }
-  const withSystemd = 'mount -t tmpfs tmpfs /run; mkdir -p /run/systemd/system; PATH=$PWD "$@"';
+  const withSystemd =
+    'mount -t tmpfs tmpfs /run; mkdir -p /run/systemd/system; PATH=$PWD:$PATH "$@"';
   const path = inRoot(`var/lib/dpkg/info/shoal.${script}`);
-  await run('unshare', ['--mount', 'sh', '-ec', withSystemd, 'sh', path, action], mocks);
+  await run('unshare', ['--mount', 'sh', '-ec', withSystemd, 'sh', path, ...args], mocks);
   return (await readFile(join(mocks, 'calls'), 'utf8')).split('\n').filter(Boolean);
 }
 

@@ -1,14 +1,12 @@
 /**
  * The longer heartbeat period during `cluster upgrade`. A slow machine's daemon can be away for more than the default 30 s, and its tasks
- * would move. The period is the only setting by which the leader of an earlier release waits longer.
+ * would move.
  */
 import { formerHeartbeatLabel } from '../../../common/pure/cluster-lock.ts';
 import type { CommandContext } from '../context.ts';
-import { nodeVersions } from '../node/ls.ts';
 import { reasonOf } from '../outage.ts';
 import { editsMax, getDocker, isOutOfSequence } from '../resources.ts';
 import { orFailure } from './node-hosts.ts';
-import { compareVersions, type RollNode } from './roll-nodes.ts';
 import type { Roll } from './roll.ts';
 
 /** A node may miss three periods. */
@@ -19,18 +17,6 @@ interface Heartbeat {
   readonly periodMs: number;
   /** The value of `formerHeartbeatLabel`. */
   readonly former?: string | null | undefined;
-}
-
-/** Managers before 0.4.0 mark healthy nodes down when the period triples at once. */
-export async function mayRaiseHeartbeat(
-  { context, signal }: Roll,
-  all: readonly RollNode[],
-): Promise<boolean> {
-  const versions = await nodeVersions(context, signal);
-  return all.every(
-    ({ id, manager }) =>
-      manager === undefined || compareVersions(versions.get(id) || '0', '0.4.0') >= 0,
-  );
 }
 
 /** Disposal undoes what this run or a killed one has raised, also after an interruption. */

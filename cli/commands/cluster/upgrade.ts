@@ -1,3 +1,4 @@
+import { belowFloor, floorRelease } from '../../../common/pure/feature-levels.ts';
 import { counted } from '../node/render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
@@ -7,7 +8,7 @@ import { installShoal } from './install.ts';
 import type { ClusterPorts } from './ports.ts';
 import { compareVersions, inOrder, roleOf, type RollNode } from './roll-nodes.ts';
 import { quorumCauses, refuse, Roll, type RollRequest } from './roll.ts';
-import { mayRaiseHeartbeat, UpgradeHeartbeat } from './upgrade-heartbeat.ts';
+import { UpgradeHeartbeat } from './upgrade-heartbeat.ts';
 
 interface Installed {
   readonly destination: string;
@@ -23,8 +24,6 @@ systemctl -q is-active shoal && dpkg --print-architecture`;
 
 const patientText =
   'Until this command ends, failovers take up to two minutes, so that a slow restart moves no task. If it is killed, run it again.\n';
-const impatientText =
-  'A daemon that restarts slowly can get its tasks moved: see "Busy machines" in the upgrade guide.\n';
 
 /** `cluster upgrade`: installs this version on one node after the other. @throws CliError at the first node that fails */
 export async function runClusterUpgrade(
@@ -41,6 +40,8 @@ async function upgradeAll(roll: Roll): Promise<void> {
   const { version } = ports.packages;
   await using heartbeat = new UpgradeHeartbeat(roll);
   const all = await roll.nodes();
+  const versions = await nodeVersions(context, roll.signal);
+  refuse(floorCauses(all, versions));
   const chosen = inOrder(await roll.select(all));
   const facts = await roll.survey(chosen, roll.hosts.strangers(all, false), (node, destination) =>
     inspect(roll, node, destination),
@@ -51,12 +52,11 @@ async function upgradeAll(roll: Roll): Promise<void> {
     context.out(`${counted(chosen.length, 'node')} checked: all run Shoal ${version}\n`);
     return;
   }
-  refuse([...quorumCauses(all, outdated), ...(await orderCauses(roll, all, chosen))]);
-  const mayRaise = await mayRaiseHeartbeat(roll, all);
-  const plan = renderPlan(version, chosen, facts) + (mayRaise ? patientText : impatientText);
+  refuse([...quorumCauses(all, outdated), ...orderCauses(all, chosen, versions, version)]);
+  const plan = renderPlan(version, chosen, facts) + patientText;
   if (!(await roll.approve(plan, { all, todo: outdated }))) return;
   for (const { architecture } of todo.values()) await ports.packages.read(architecture);
-  if (mayRaise) await heartbeat.raise();
+  await heartbeat.raise();
   // An interrupted run may have left a node that is not healthy, and that still counts as ready.
   for (const node of chosen.filter(({ id }) => !todo.has(id)))
     await roll.step(
@@ -105,17 +105,27 @@ async function inspect(roll: Roll, { name }: RollNode, destination: string): Pro
   return { destination, version, architecture };
 }
 
+/** A node that is down or skipped counts too, because the upgraded managers would refuse it. */
+function floorCauses(
+  all: readonly RollNode[],
+  versions: ReadonlyMap<string, string>,
+): readonly string[] {
+  return all
+    .filter(({ id }) => compareVersions(versions.get(id) || floorRelease, floorRelease) < 0)
+    .map(({ name }) => printable(belowFloor(name)));
+}
+
 /** No worker may be newer than a manager that `--node` or `--skip` leaves out. */
-async function orderCauses(
-  { context, ports, signal }: Roll,
+function orderCauses(
   all: readonly RollNode[],
   chosen: readonly RollNode[],
-): Promise<readonly string[]> {
-  const left = all.filter((node) => node.manager !== undefined && !chosen.includes(node));
-  if (left.length === 0 || chosen.every(({ manager }) => manager !== undefined)) return [];
-  const versions = await nodeVersions(context, signal);
-  return left
-    .filter(({ id }) => compareVersions(versions.get(id) ?? '0', ports.packages.version) < 0)
+  versions: ReadonlyMap<string, string>,
+  version: string,
+): readonly string[] {
+  if (chosen.every(({ manager }) => manager !== undefined)) return [];
+  return all
+    .filter((node) => node.manager !== undefined && !chosen.includes(node))
+    .filter(({ id }) => compareVersions(versions.get(id) ?? '0', version) < 0)
     .map(({ name }) =>
       printable(`managers are upgraded before workers: upgrade or demote ${name} first`),
     );
@@ -128,8 +138,7 @@ function renderPlan(
 ): string {
   const rows = nodes.map((node) => {
     const { destination = '', version: own = '', architecture } = facts.get(node.id) ?? {};
-    const shown = own === '0.1.0' ? '0.2.0 or older' : own;
-    return [node.name, roleOf(node), destination, shown, architecture ? 'upgrade' : 'none'];
+    return [node.name, roleOf(node), destination, own, architecture ? 'upgrade' : 'none'];
   });
   const table = renderTable(['NODE', 'ROLE', 'SSH', 'VERSION', 'ACTION'], rows);
   return `Upgrade to Shoal ${version}, one node at a time. Containers keep running, and there is no way back.\n\n${table}\n`;

@@ -1,5 +1,7 @@
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { belowFloor } from '../../../common/pure/feature-levels.ts';
+import { isBelowFloor } from '../../store/levels.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import type { NodeId, SetId, TaskId } from '../../../common/pure/ids.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
@@ -433,7 +435,9 @@ export class Dispatcher implements DispatcherServer {
   }
 }
 
-function checkProtocol({ protocolMin, protocolMax }: SessionRequest): void {
+function checkProtocol({ protocolMin, protocolMax, description }: SessionRequest): void {
+  if (isBelowFloor(description))
+    throw new ShoalError('failedPrecondition', belowFloor('this node'));
   if (protocolMin <= protocol && protocolMax >= protocol) return;
   throw new ShoalError(
     'failedPrecondition',

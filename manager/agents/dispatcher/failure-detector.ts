@@ -1,5 +1,6 @@
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
+import { belowFloor } from '../../../common/pure/feature-levels.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
@@ -14,6 +15,7 @@ import { Suspects } from '../liveness/suspects.ts';
 import type { Rule } from '../liveness/verdict.ts';
 import type { LivenessPort, NodeTraits } from '../observed/port.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
+import { isBelowFloor } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { EngineOutages } from './engine-outages.ts';
 import { endSession, type NodeSession, type Sessions } from './sessions.ts';
@@ -242,6 +244,7 @@ export class FailureDetector {
 }
 
 function silenceMessage({ status }: NodeRow): string {
+  if (isBelowFloor(status.description)) return belowFloor('it');
   if (status.mayReturn) return status.message;
   const wasShort = status.description?.memoryPressure !== undefined;
   return wasShort ? 'heartbeat failure after it ran short of memory' : 'heartbeat failure';

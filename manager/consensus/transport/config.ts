@@ -17,8 +17,6 @@ export interface TransportConfig extends NodeCredentials {
    * The cluster incarnation, until `belong` updates it. Peers of another incarnation are refused.
    */
   readonly incarnation: number;
-  /** Peer protocol versions that this member supports; defaults to those of this build. */
-  readonly protocol?: ProtocolRange;
 }
 
 export interface ProtocolRange {

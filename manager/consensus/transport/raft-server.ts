@@ -21,9 +21,9 @@ import type { PeerAnswer, PeerFrame, PeerHello, SnapshotFrame } from '../../../p
 import type { Message } from '../../raft/message.ts';
 import { fromWire } from '../peer-codec.ts';
 import type { PeerRefusal, PeerAdmission } from '../peer-admission.ts';
-import type { TransportConfig, TransportHandler } from './config.ts';
+import type { ProtocolRange, TransportConfig, TransportHandler } from './config.ts';
 import { PeerAcceptor } from './peer-acceptor.ts';
-import { protocol, raftChannelOptions, raftService } from './raft-service.ts';
+import { raftChannelOptions, raftService } from './raft-service.ts';
 import { refusalStatus, type StreamRefusal } from './refusal.ts';
 import { peerPieceMs } from './limits.ts';
 import { olderMachineId } from '../../../common/pure/machine-verdict.ts';
@@ -37,6 +37,8 @@ export interface RaftServerEvents extends Pick<TransportHandler, 'receive' | 're
   refused(reason: PeerRefusal): void;
   /** An admitted peer sent its hello message, which includes its address. */
   heard(hello: PeerHello): void;
+  /** The versions that this member speaks now. */
+  protocol(): ProtocolRange;
   /** True if the IP address belongs to a known Raft member. */
   isOfMember(address: string): boolean;
   /** A peer's stream closed without this member ending it, and the peer has no other stream. */
@@ -251,7 +253,7 @@ export class RaftServer implements AsyncDisposable {
   }
 
   #versionRefusal({ protocolMin, protocolMax }: PeerHello): 'older' | 'newer' | undefined {
-    const { min, max } = this.#config.protocol ?? protocol;
+    const { min, max } = this.#events.protocol();
     if (protocolMax < min) return 'older';
     return protocolMin > max ? 'newer' : undefined;
   }

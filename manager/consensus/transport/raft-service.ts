@@ -19,8 +19,11 @@ export const peerFrameBytesMax = 4_194_304;
 const peerKeepaliveMs = 10_000;
 const peerKeepaliveAnswerMs = 2000;
 
-/** Versions of the Raft peer protocol that this build supports. */
-export const protocol: ProtocolRange = { min: 1, max: 1 };
+/**
+ * Versions of the Raft peer protocol that this build supports. Both have the same messages. All
+ * releases up to 0.7.0 speak only version 1, so version 2 tells this release from them.
+ */
+export const protocol: ProtocolRange = { min: 1, max: 2 };
 
 type Streaming<Frame> = MethodDefinition<Frame, PeerAnswer>;
 

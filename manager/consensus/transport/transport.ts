@@ -13,7 +13,7 @@ import type { Message } from '../../raft/message.ts';
 import type { Belonging, Envelope, Peers } from '../peers.ts';
 import type { PeerAddress } from '../port.ts';
 import { PeerAdmission } from '../peer-admission.ts';
-import type { TransportConfig, TransportHandler } from './config.ts';
+import type { ProtocolRange, TransportConfig, TransportHandler } from './config.ts';
 import { PeerSender, type PeerSenderParts } from './peer-sender.ts';
 import { protocol } from './raft-service.ts';
 import { RaftServer } from './raft-server.ts';
@@ -50,6 +50,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
   /** The address that this member advertises to its peers. */
   #advertise: string;
   #credentials: NodeCredentials;
+  #protocol: ProtocolRange = { ...protocol, min: protocol.max };
   #renewedAtMs = -Infinity;
   #isClosed = false;
 
@@ -81,6 +82,7 @@ export class GrpcTransport implements Peers, AsyncDisposable {
       heard: (hello) => {
         this.#heard(hello);
       },
+      protocol: () => this.#protocol,
       isOfMember: (address) =>
         this.#addresses.values().some((place) => addressOfPlace(place) === address),
       left: (raftId) => {
@@ -125,6 +127,10 @@ export class GrpcTransport implements Peers, AsyncDisposable {
     }
     for (const [id, address] of places)
       if (!this.#formerMembers.has(id)) this.#announceRecovery(id, address);
+  }
+
+  admitLastRelease(): void {
+    this.#protocol = protocol;
   }
 
   renew(credentials: NodeCredentials): void {
@@ -297,9 +303,9 @@ export class GrpcTransport implements Peers, AsyncDisposable {
   }
 
   #hello(): PeerHello {
-    const { raftId, nodeId, machine, protocol: range = protocol } = this.#config;
+    const { raftId, nodeId, machine } = this.#config;
     const { incarnation } = this.#admission;
-    const speaks = { protocolMin: range.min, protocolMax: range.max };
+    const speaks = { protocolMin: this.#protocol.min, protocolMax: this.#protocol.max };
     const place = {
       address: this.#advertise,
       machineId: machine?.id ?? '',

@@ -19,7 +19,6 @@ import { NodeEntropy } from '../../../common/platform/entropy.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { toWire } from '../../../manager/consensus/peer-codec.ts';
-import type { ProtocolRange } from '../../../manager/consensus/transport/config.ts';
 import {
   messagesMethod,
   raftChannelOptions,
@@ -78,7 +77,6 @@ async function newTransport(
   changes: {
     readonly port?: number;
     readonly incarnation?: number;
-    readonly protocol?: ProtocolRange;
   } = {},
 ): Promise<GrpcTransport> {
   const { host, port, address } = places.of(raftId);
@@ -91,7 +89,6 @@ async function newTransport(
       raftId,
       clusterId: authority.clusterId,
       incarnation: changes.incarnation ?? incarnation,
-      ...(changes.protocol && { protocol: changes.protocol }),
     },
     seededRandom(raftId),
   );
@@ -181,7 +178,7 @@ async function attempted({ context, hello, messages = [], raw }: Attempt): Promi
 
 function helloOf(raftId: number, changes: Partial<PeerHello> = {}): PeerHello {
   const { address } = places.of(raftId);
-  const speaks = { protocolMin: 1, protocolMax: 1 };
+  const speaks = { protocolMin: 1, protocolMax: 2 };
   return newPeerHello({
     raftId,
     nodeId: nodeIdOf(raftId),
@@ -269,23 +266,20 @@ describe('nothing is heard of one', () => {
     await expectRefused({ context, raw }, status.INTERNAL, /./);
   });
 
-  it('that speaks no version of the protocol in common, and both know who is to be upgraded', async () => {
-    const versions = [
-      { range: { min: 2, max: 3 }, reason: 'newer' },
-      { range: { min: 0, max: 0 }, reason: 'older' },
-    ];
-    for (const { range, reason } of versions) {
-      const heardByTwo = new Hearer();
-      await using two = await newTransport(2, heardByTwo, { protocol: range });
-      two.update([peerOf(1)], []);
-      two.send(heartbeat(2));
-      await heardByTwo.until(() => heardByTwo.refusals.includes(`other ${reason}`));
-      const context = await contextOf(issued(2));
-      const hello = helloOf(2, { protocolMin: range.min, protocolMax: range.max });
-      expect((await attempted({ context, hello })).details).toMatch(/upgrade/);
-    }
+  it('that speaks no version of the protocol in common, and it learns who is to be upgraded', async () => {
+    const context = await contextOf(issued(2));
+    const hello = helloOf(2, { protocolMin: 3, protocolMax: 3 });
+    await expectRefused({ context, hello }, status.FAILED_PRECONDITION, /node that was called/);
     expect(hearer.refusals).toEqual(['self newer']);
-    expect(hearer.messages).toEqual([]);
+  });
+
+  it('of an earlier release, until the stored level is known to be that of the last one', async () => {
+    const context = await contextOf(issued(2));
+    const hello = helloOf(2, { protocolMin: 1, protocolMax: 1 });
+    const attempt = { context, hello, messages: [heartbeat(2)] };
+    await expectRefused(attempt, status.FAILED_PRECONDITION, /upgrade this node/);
+    target.admitLastRelease();
+    expect(await attempted(attempt)).toMatchObject({ code: status.OK });
   });
 
   it('whose frames come on a connection that it has replaced', async () => {

@@ -60,6 +60,7 @@ test('the tarball holds the built programs, which load without any other package
     'deploy/package/debian/control',
     'deploy/package/debian/postinst',
     'deploy/package/debian/postrm',
+    'deploy/package/debian/preinst',
     'deploy/package/debian/prerm',
     'deploy/systemd/docker-stop.conf',
     'deploy/systemd/memory/containerd.service.conf',

@@ -14,7 +14,7 @@ export class RollRig {
   unlockKey = '';
   isWebBroken = false;
   /** The version that the command installs. */
-  release = '0.3.0';
+  release = '0.8.0';
   swarm = { Labels: {}, Dispatcher: { HeartbeatPeriod: 5e9 } };
   /** Undefined for managers before 0.4.0. */
   conditions = undefined;
@@ -32,7 +32,7 @@ export class RollRig {
   readonly #timers = [];
   #runs = 0;
 
-  constructor({ managers = 3, version = '0.3.0' } = {}) {
+  constructor({ managers = 3, version = '0.8.0' } = {}) {
     const names = [...['m1', 'm2', 'm3'].slice(0, managers), 'w1'];
     this.nodes = names.map((name, index) => ({
       name,

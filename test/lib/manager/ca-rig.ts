@@ -1,3 +1,4 @@
+import { floorLevel } from '../../../common/pure/feature-levels.ts';
 import { NodeEntropy } from '../../../common/platform/entropy.ts';
 import { proveKey } from '../../../common/platform/tls/key-proof.ts';
 import type { ClusterRotations } from '../../../proto/ports/cluster-api.ts';
@@ -122,7 +123,12 @@ export class CaRig {
   async join(role: 'manager' | 'worker', fields: Partial<JoinRequest> = {}): Promise<Member> {
     const key = await newNodeKey();
     const token = role === 'manager' ? this.keys.managerJoinToken : this.keys.workerJoinToken;
-    const request = newJoinRequest({ token, publicKey: key.publicKey, levelMax: 2, ...fields });
+    const request = newJoinRequest({
+      token,
+      publicKey: key.publicKey,
+      levelMax: floorLevel,
+      ...fields,
+    });
     const peer = { nodeId: asId<'node'>(''), clusterId, role: 'anyone', host: '10.0.0.9' } as const;
     const response = await this.joining.join(request, peer, signal);
     const credentials = readCredentials(response, key, this.lifecycle.trustRootPem);
@@ -135,7 +141,7 @@ export class CaRig {
    */
   async renew({ nodeId, role, trustRootPem }: Member): Promise<Member> {
     const key = await newNodeKey();
-    const request = newRenewRequest({ publicKey: key.publicKey, levelMax: 2 });
+    const request = newRenewRequest({ publicKey: key.publicKey, levelMax: floorLevel });
     const response = await this.joining.renew(request, { nodeId, clusterId, role }, signal);
     return { ...readCredentials(response, key, trustRootPem), nodeId };
   }

@@ -2,6 +2,7 @@
 // node, reusing an ended session, acting as manager after a demotion, or escalating its role. Each
 // attempt is refused and leaves the state unchanged.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { floorLevel } from '../../../common/pure/feature-levels.ts';
 import type { PeerIdentity } from '../../../common/ports/identity.ts';
 import type { RpcChannel, RpcMethod } from '../../../common/ports/rpc.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
@@ -84,7 +85,7 @@ function as(nodeId: string, role: PeerIdentity['role'] = 'worker'): RpcChannel {
 /** Joins a worker, and returns its node id. */
 async function joined(key: number): Promise<string> {
   const publicKey = Buffer.concat([Buffer.from(keyHead, 'hex'), Buffer.alloc(64, 100 + key)]);
-  const request = newJoinRequest({ token: joinTokens.worker, publicKey });
+  const request = newJoinRequest({ token: joinTokens.worker, publicKey, levelMax: floorLevel });
   return (await run(joiningClient(as('', 'anyone')).join(request, jobs))).nodeId;
 }
 

@@ -1,6 +1,7 @@
 // Kills the leader while a node joins through a follower. Whatever the response, the node retries
 // with the same key, and every manager ends up with exactly one record of it.
 import { expect, test } from 'vitest';
+import { floorLevel } from '../../../common/pure/feature-levels.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
@@ -25,7 +26,7 @@ test.each([0, 1, 2, 3, 5, 8, 12, 20])(
     const server = new MemoryRpcServer(group.manager(via).handlers, group.clock);
     const peer = { nodeId: asId<'node'>(''), clusterId: asId<'cluster'>('') } as const;
     const channel = server.channel({ ...peer, role: 'anyone', host: '10.0.1.1' });
-    const request = newJoinRequest({ token: joinTokens.worker, publicKey });
+    const request = newJoinRequest({ token: joinTokens.worker, publicKey, levelMax: floorLevel });
     const told: string[] = [];
     const ask = async (): Promise<void> => {
       try {

@@ -1,6 +1,7 @@
 // Tests node joins and certificate renewals over an in-process store and a recording signer: which
 // node and role a key gets, and every reason for refusal.
 import { beforeEach, describe, expect, test } from 'vitest';
+import { floorLevel } from '../../../../common/pure/feature-levels.ts';
 import type { PeerIdentity } from '../../../../common/ports/identity.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
@@ -134,7 +135,12 @@ function peer(fields: Partial<PeerIdentity> = {}): PeerIdentity {
 }
 
 function join(fields: Partial<JoinRequest> = {}, from = peer()): Promise<JoinResponse> {
-  const request = newJoinRequest({ token: workerToken, publicKey: keyOf(1), ...fields });
+  const request = newJoinRequest({
+    token: workerToken,
+    publicKey: keyOf(1),
+    levelMax: floorLevel,
+    ...fields,
+  });
   return joining.join(request, from, signal);
 }
 
@@ -574,7 +580,7 @@ describe('a node that renews', () => {
 
 describe('a node that is too old for the level of the cluster', () => {
   function raiseLevel(): void {
-    const value = newClusterLifecycle({ level: 2 });
+    const value = newClusterLifecycle({ level: floorLevel + 1 });
     proposer.fixture.change({ ops: [putValue('c', { kind: 'clusterLifecycle', value })] });
   }
 
@@ -583,9 +589,16 @@ describe('a node that is too old for the level of the cluster', () => {
     await expect(join({ token: managerToken })).rejects.toThrow('upgrade the node first');
     expect(proposer.view.nodes()).toEqual([]);
     expect(await join()).toMatchObject({ role: NodeRole.worker });
-    expect(await join({ token: managerToken, publicKey: keyOf(3), levelMax: 2 })).toMatchObject({
+    expect(
+      await join({ token: managerToken, publicKey: keyOf(3), levelMax: floorLevel + 1 }),
+    ).toMatchObject({
       role: NodeRole.manager,
     });
+  });
+
+  test('does not join at all if it is older than the last release', async () => {
+    await expect(join({ levelMax: floorLevel - 1 })).rejects.toThrow('stop the daemons of all');
+    expect(proposer.view.nodes()).toEqual([]);
   });
 
   test('is refused when the level rises during its join', async () => {

@@ -1,5 +1,6 @@
 // Certificate lifetimes, and which nodes get a certificate by proof of their key. Real keys, a store in this process.
 import { beforeEach, expect, test } from 'vitest';
+import { floorLevel } from '../../../../common/pure/feature-levels.ts';
 import { renewExpiredLabel } from '../../../../common/pure/labels.ts';
 
 import { limits } from '../../../../common/pure/limits.ts';
@@ -37,10 +38,9 @@ async function withoutLeader(node: Member): Promise<unknown> {
   return await outcome;
 }
 
-test('a certificate has the lifetime of the spec; a node that cannot renew gets 90 days at least', async () => {
+test('a certificate has the lifetime of the spec', async () => {
   await rig.update({ nodeCertExpiryNs: 2 * hourMs * 1e6 });
   expect(remainingHours(await rig.renew(worker))).toBe(2);
-  expect(remainingHours(await rig.join('worker', { levelMax: 0 }))).toBe(2160);
   await rig.update({ nodeCertExpiryNs: 0, longNodeCertExpiryMs: 365 * dayMs });
   expect(remainingHours(await rig.renew(worker))).toBe(8760);
 });
@@ -115,7 +115,11 @@ test("a join with the worker token and a manager's public key does not get the u
   const { publicKey } = nodeKeyOf(manager.privateKeyPem);
   const peer = { nodeId: '', clusterId: '', role: 'anyone', host: '10.0.0.9' };
   const join = (token: string) =>
-    rig.joining.join(newJoinRequest({ token, publicKey, levelMax: 2 }), peer, context.signal);
+    rig.joining.join(
+      newJoinRequest({ token, publicKey, levelMax: floorLevel }),
+      peer,
+      context.signal,
+    );
   expect((await join(rig.keys.workerJoinToken)).unlockKey).toBe('');
   expect((await join(rig.keys.managerJoinToken)).unlockKey).toMatch(/^SWMKEY/);
 });

@@ -5,7 +5,6 @@ import { parseJoinToken, rootDigestText } from '../../../../manager/ca/join-toke
 import { toPem } from '../../../../manager/ca/pem.ts';
 import { X509Signer } from '../../../../manager/ca/signer/x509-signer.ts';
 import { rootTemplate } from '../../../../manager/ca/templates.ts';
-import { minLevelOf } from '../../../../manager/store/min-level.ts';
 import {
   certificateDer,
   certificateDigest,
@@ -59,12 +58,6 @@ describe('a join token', () => {
       codes.add(await joining.catch((error: unknown) => error.code));
     }
     expect([[...codes], rig.proposer.requests.length]).toEqual([['unauthenticated'], writes]);
-  });
-
-  test('rotates at level 1, where the root cannot', async () => {
-    await rig.update({}, { workerToken: true });
-    await rig.rotate();
-    expect(rig.proposer.requests.slice(-2).map((set) => minLevelOf(set))).toEqual([1, 2]);
   });
 });
 
@@ -139,12 +132,11 @@ describe('a root rotation', () => {
     expect([rig.lifecycle, rig.keys]).toEqual([lifecycle, keys]);
   });
 
-  test('is refused while a node cannot follow, and such a node cannot join during one', async () => {
+  test('is refused while a node cannot follow', async () => {
     rig.report(worker, NodeState.nodeDown, false);
     await expect(rig.rotate()).rejects.toThrow('cannot follow: upgrade or remove n2');
     rig.report(worker);
     await rig.rotate();
-    await expect(rig.join('worker', { levelMax: 0 })).rejects.toThrow('older version of Shoal');
     expect(rig.proposer.view.nodes()).toHaveLength(2);
   });
 });

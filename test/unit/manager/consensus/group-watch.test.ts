@@ -112,10 +112,6 @@ describe('a leader', () => {
       { id: one, matchIndex: index, isActive: true },
       { id: two, matchIndex: index, isActive: true },
     ]);
-    const count = group.probe(leader).all('progress').length;
-    await group.clock.advance(10 * electionMs);
-    expect(group.probe(leader).all('progress').length - count).toBeGreaterThanOrEqual(9);
-    expect(group.probe(leader).all('progress').length - count).toBeLessThanOrEqual(11);
     group.isolate(two);
     group.probe(leader).propose('b');
     await group.clock.advance(2000);

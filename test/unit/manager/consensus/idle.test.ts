@@ -1,12 +1,10 @@
-// A group whose cluster level lets an idle leader send fewer heartbeats, on a virtual clock.
+// A group whose idle leader sends fewer heartbeats, on a virtual clock.
 import { describe, expect, it } from 'vitest';
 import { ConsensusGroup } from '../../../lib/manager/consensus-group.ts';
 
-async function rested(seed: number, told: 'all' | 'leader' | 'none' = 'all') {
+async function rested(seed: number) {
   const group = new ConsensusGroup({ seed });
   const first = await group.untilLeader();
-  for (const id of { all: group.ids, leader: [first], none: [] }[told])
-    group.probe(id).post({ kind: 'mayIdle' });
   // The seeds meet different phases of the heartbeat.
   await group.clock.advance(5000 + 83 * seed);
   const changes = () => group.living.flatMap((id) => group.probe(id).all('leadership')).length;
@@ -19,18 +17,14 @@ async function rested(seed: number, told: 'all' | 'leader' | 'none' = 'all') {
   return { group, first, others, replacedWithin, newChanges: () => changes() - before };
 }
 
-it.each([
-  ['none', 10],
-  ['leader', 2],
-  ['all', 2],
-] as const)('with %s told of the level, heartbeats come %i times a second', async (told, rate) => {
-  const { group, first, newChanges } = await rested(1, told);
+it('sends two heartbeats a second', async () => {
+  const { group, first, newChanges } = await rested(1);
   const [sent, reports] = [group.sent, group.probe(first).all('progress').length];
   await group.clock.advance(20_000);
-  expect((group.sent - sent) / 4 / 20).toBeCloseTo(rate, 1);
+  expect((group.sent - sent) / 4 / 20).toBeCloseTo(2, 1);
   expect(newChanges()).toBe(0);
   const later = group.probe(first).all('progress').slice(reports);
-  expect(later).toHaveLength(told === 'none' ? 40 : 10);
+  expect(later).toHaveLength(10);
   expect(later.flatMap(({ peers }) => peers).filter(({ isActive }) => !isActive)).toEqual([]);
 });
 

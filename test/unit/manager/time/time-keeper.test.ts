@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { ClusterClock } from '../../../../manager/time/cluster-clock.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
 import { TimeKeeper } from '../../../../manager/time/time-keeper.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { newTimeRecord } from '../../../../proto/gen/changeset.ts';
@@ -32,7 +33,7 @@ test.each([
     readings: () => [{ node: { lifecycle: { role: NodeRole.manager } }, wallMs: host.wallMs() }],
     record: newTimeRecord,
   };
-  const running = new TimeKeeper(parts, 1).run(stop.signal).catch(() => undefined);
+  const running = new TimeKeeper(parts, 1).run(newestLevel, stop.signal).catch(() => undefined);
   await host.advance(3000);
   host.shiftWall(8 * hourMs);
   host.suspendedMs = () => hours * hourMs;

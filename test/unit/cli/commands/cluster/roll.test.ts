@@ -7,7 +7,7 @@ import { runClusterUpgrade as upgrade } from '../../../../../cli/commands/cluste
 import { DaemonError } from '../../../../../cli/commands/context.ts';
 import { RollRig } from '../../../../lib/cli/roll-rig.ts';
 
-const old = (options = {}) => new RollRig({ version: '0.1.0', ...options });
+const old = (options = {}) => new RollRig({ version: '0.7.0', ...options });
 const turn = (name) => [
   `drain ${name} (reboot)`,
   `reboot ${name}`,
@@ -15,6 +15,7 @@ const turn = (name) => [
   'rebalance web',
 ];
 const rebooted = (rig) => rig.log.filter((entry) => entry.startsWith('reboot '));
+const installed = (rig) => rig.log.filter((entry) => entry.startsWith('install '));
 const labelsOf = (rig) => rig.nodes.flatMap(({ spec }) => Object.keys(spec.Labels));
 
 test('versions compare by number, and a pre-release comes first', () => {
@@ -25,22 +26,23 @@ test('versions compare by number, and a pre-release comes first', () => {
 describe('cluster upgrade', () => {
   test('takes the outdated managers, the leader last, and then the workers, and unlocks them', async () => {
     const rig = Object.assign(old(), { unlockKey: 'key' });
-    rig.node('m2').version = '0.3.0';
+    rig.node('m2').version = '0.8.0';
     expect(await rig.run(upgrade)).toBe('');
     expect(await rig.run(upgrade)).toBe('');
-    expect(rig.log).toEqual(['install m3', 'install m1', 'install w1']);
+    expect(installed(rig)).toEqual(['install m3', 'install m1', 'install w1']);
   });
 
   test('changes nothing with --plan, or without a confirmation', async () => {
     const rig = old();
     expect(await rig.run(upgrade, { plan: true, sshUser: 'me' })).toBe('');
-    expect(rig.out).toMatch(/m1 +leader +me@10\.0\.0\.1 +0\.2\.0 or older +upgrade/);
+    expect(rig.out).toMatch(/m1 +leader +me@10\.0\.0\.1 +0\.7\.0 +upgrade/);
     expect(await rig.run(upgrade, { yes: false })).toContain('confirm with --yes');
     expect(rig.log).toEqual([]);
   });
 
   test.each([
-    ['There is no downgrade', 'w1', { version: '0.4.0' }, {}],
+    ['There is no downgrade', 'w1', { version: '0.9.0' }, {}],
+    ['w1 runs a release of Shoal before 0.7.0', 'w1', { version: '0.6.0' }, { skip: ['w1'] }],
     ['m3 is down. Bring it back, or leave it out', 'm3', { upAtMs: Infinity }, {}],
     ['would lose their quorum', 'm3', { upAtMs: Infinity }, { skip: ['m3', 'w1'] }],
     ['not the systemd service of the Debian package', 'w1', { isFromNpm: true }, {}],
@@ -64,13 +66,13 @@ describe('cluster upgrade', () => {
 
   test('stops at a node that does not return, and does not pass it the next time', async () => {
     const rig = old();
-    rig.onLog = () => (rig.node('m2').upAtMs = Infinity);
+    rig.onLog = (last) => last === 'install m2' && (rig.node('m2').upAtMs = Infinity);
     rig.journal = 'bad option';
     expect(await rig.run(upgrade)).toMatch(
       /^Stopped at m2: after 5m.*\n {2}\| bad option\n.*journalctl -u shoal/,
     );
     expect(await rig.run(upgrade)).toContain('m2 is down');
-    expect(rig.log).toEqual(['install m2']);
+    expect(installed(rig)).toEqual(['install m2']);
   });
 
   test.each(['m2', 'm1'])(
@@ -81,37 +83,30 @@ describe('cluster upgrade', () => {
       expect(await rig.run(upgrade)).toContain(`Stopped at ${name}: interrupted`);
       rig.nowMs = rig.node(name).upAtMs;
       expect(await rig.run(upgrade)).toBe('');
-      expect(rig.log).toEqual(['m2', 'm3', 'm1', 'w1'].map((one) => `install ${one}`));
+      expect(installed(rig)).toEqual(['m2', 'm3', 'm1', 'w1'].map((one) => `install ${one}`));
     },
   );
 
   test('does not pass an upgraded node that is unhealthy, though the cluster calls it ready', async () => {
     const rig = old();
-    Object.assign(rig.node('m2'), { version: '0.3.0', error: 'no session' });
+    Object.assign(rig.node('m2'), { version: '0.8.0', error: 'no session' });
     expect(await rig.run(upgrade)).toMatch(/^Stopped at m2: .*no session/);
-    expect(rig.log).toEqual([]);
-  });
-
-  test('reads the conditions as soon as an upgraded manager serves them', async () => {
-    const rig = old();
-    rig.onLog = () => (rig.conditions = [{ ID: 'web', Name: 'web', Wanted: 3, Working: 1 }]);
-    expect(await rig.run(upgrade)).toContain('service web runs 1 of 3 tasks');
+    expect(installed(rig)).toEqual([]);
   });
 
   test('stops when a service does not recover', async () => {
     const rig = old();
-    rig.onLog = () => (rig.isWebBroken = true);
+    rig.onLog = (last) => last === 'install m2' && (rig.isWebBroken = true);
     expect(await rig.run(upgrade)).toContain('service web runs 2 of 3 tasks');
-    expect(rig.log).toEqual(['install m2']);
+    expect(installed(rig)).toEqual(['install m2']);
   });
 });
 
 describe('the heartbeat period during an upgrade', () => {
-  const recent = () => Object.assign(old({ version: '0.5.0' }), { release: '0.6.0' });
   const installs = ['m2', 'm3', 'm1', 'w1'].map((name) => `install ${name}`);
 
   test('is raised before the first node and reset after the last, but not by a plan', async () => {
-    const rig = recent();
+    const rig = old();
     rig.swarm = { Labels: { own: 'x' }, Dispatcher: { HeartbeatPeriod: 7e9 } };
     expect(await rig.run(upgrade, { plan: true })).toBe('');
     expect(rig.out).toContain('failovers take up to two minutes');
@@ -121,18 +116,18 @@ describe('the heartbeat period during an upgrade', () => {
   });
 
   test('is reset after an interruption', async () => {
-    const rig = recent();
+    const rig = old();
     rig.onLog = (last) => last === 'install m2' && rig.controller.abort(new Error('interrupted'));
     expect(await rig.run(upgrade)).toContain('Stopped at m2: interrupted');
     expect(rig.log).toEqual(['heartbeat 40s', 'install m2', 'heartbeat 5s']);
   });
 
   test.each([
-    ['0.5.0', 40, [...installs, 'heartbeat 7s']],
-    ['0.6.0', 40, ['heartbeat 7s']],
-    ['0.6.0', 20, ['heartbeat 20s']],
+    ['0.7.0', 40, [...installs, 'heartbeat 7s']],
+    ['0.8.0', 40, ['heartbeat 7s']],
+    ['0.8.0', 20, ['heartbeat 20s']],
   ])('is reset after a killed run, with nodes of %s and %i s', async (version, period, log) => {
-    const rig = Object.assign(old({ version }), { release: '0.6.0' });
+    const rig = old({ version });
     const Labels = { 'shoal.upgrade.heartbeat': '7000' };
     rig.swarm = { Labels, Dispatcher: { HeartbeatPeriod: period * 1e9 } };
     expect(await rig.run(upgrade, { plan: true })).toBe('');
@@ -142,14 +137,14 @@ describe('the heartbeat period during an upgrade', () => {
   });
 
   test('is reset after an interruption while the only manager is away', async () => {
-    const rig = Object.assign(old({ version: '0.5.0', managers: 1 }), { release: '0.6.0' });
+    const rig = old({ managers: 1 });
     rig.onLog = (last) => last === 'install m1' && rig.controller.abort(new Error('interrupted'));
     expect(await rig.run(upgrade)).toContain('Stopped at m1: interrupted');
     expect(rig.log).toEqual(['heartbeat 40s', 'install m1', 'heartbeat 5s']);
   });
 
   test('stays for a run that has taken the lock unnoticed', async () => {
-    const rig = recent();
+    const rig = old();
     rig.onLog = (last) => {
       if (last !== 'install m2') return;
       rig.lock.Spec.Labels.run = 'other';
@@ -163,17 +158,9 @@ describe('the heartbeat period during an upgrade', () => {
   });
 
   test('stays if it is longer already', async () => {
-    const rig = recent();
+    const rig = old();
     rig.swarm.Dispatcher.HeartbeatPeriod = 60e9;
     expect(await rig.run(upgrade)).toBe('');
-    expect(rig.log).toEqual(installs);
-  });
-
-  test('stays while a manager runs 0.3.0, and the plan says so', async () => {
-    const rig = recent();
-    rig.node('m3').version = '0.3.0';
-    expect(await rig.run(upgrade)).toBe('');
-    expect(rig.out).toContain('can get its tasks moved');
     expect(rig.log).toEqual(installs);
   });
 
@@ -181,7 +168,7 @@ describe('the heartbeat period during an upgrade', () => {
     [0, 'cannot raise the heartbeat period'],
     [1, 'cannot reset the heartbeat period'],
   ])('is named if the cluster accepts only %i changes of it', async (accepted, warning) => {
-    const rig = recent();
+    const rig = old();
     let changes = 0;
     rig.onRequest = ({ path }) => {
       if (path === '/swarm/update' && changes++ >= accepted) throw new DaemonError(403, 'denied');
@@ -316,8 +303,7 @@ describe('cluster reboot', () => {
     expect(await rig.run(reboot)).toContain('no drbd: install it');
   });
 
-  test('refuses older managers, and the machine that it runs on', async () => {
-    expect(await old().run(reboot)).toContain('Run "shoal cluster upgrade" first');
+  test('refuses the machine that it runs on', async () => {
     expect(await new RollRig().run(reboot, { ownBootId: 'm1-1\n' })).toContain(
       'm1 is this machine',
     );
@@ -356,7 +342,7 @@ describe('the lock', () => {
       '',
       expect.stringContaining('"shoal cluster upgrade" of ann@laptop is working'),
     ]);
-    expect([rig.log.length, rig.lock]).toEqual([4, undefined]);
+    expect([installed(rig).length, rig.lock]).toEqual([4, undefined]);
   });
 
   test('of a killed run expires, and does not hold back a plan', async () => {
@@ -386,8 +372,8 @@ describe('the lock', () => {
     ['install m2', upgrade, old()],
     ['drain m2 (reboot)', reboot, new RollRig()],
   ])('lost after "%s", the run changes nothing more', async (entry, verb, rig) => {
-    rig.onLog = () => (rig.lock = heldBy('other'));
+    rig.onLog = (last) => last === entry && (rig.lock = heldBy('other'));
     expect(await rig.run(verb)).toContain('lost its lock on the cluster: bob has taken it');
-    expect([rig.log, rig.lock]).toEqual([[entry], heldBy('other')]);
+    expect([rig.log.at(-1), rig.lock]).toEqual([entry, heldBy('other')]);
   });
 });

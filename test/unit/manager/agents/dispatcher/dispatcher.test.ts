@@ -1,6 +1,7 @@
 // Calls the dispatcher as agents do, with encoded messages on virtual time, and checks what it
 // sends them and writes to the store.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { floorLevel } from '../../../../../common/pure/feature-levels.ts';
 import { asId } from '../../../../../common/pure/ids.ts';
 import { limits } from '../../../../../common/pure/limits.ts';
 import { createOp, deleteOp } from '../../../../../manager/store/ops.ts';
@@ -141,12 +142,15 @@ describe('a session', () => {
     expect((await two.assignments()).ended).toBe('notFound');
   });
 
-  test('is refused to a node that is not there, to another protocol, and while nobody serves', async () => {
+  test('is refused to a node that is not there, to another protocol, to a release before the last, and while nobody serves', async () => {
     expect((await new NodeClient(rig, 'stranger').open()).ended).toBe('notFound');
     const hello = newSessionRequest({ protocolMin: 2, protocolMax: 3 });
     expect((await one.read(one.client.session(hello, one.options))).ended).toBe(
       'failedPrecondition',
     );
+    const description = newNodeDescription({ levelMax: floorLevel - 1 });
+    const old = newSessionRequest({ protocolMin: 1, protocolMax: 1, description });
+    expect((await one.read(one.client.session(old, one.options))).ended).toBe('failedPrecondition');
     rig.stop.abort();
     await rig.clock.settle();
     expect((await one.open()).ended).toBe('unavailable');
