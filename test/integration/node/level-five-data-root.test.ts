@@ -10,18 +10,18 @@ import { expect, test } from 'vitest';
 
 import { stateHash } from '../../../manager/store/snapshot.ts';
 import { KeptShadows } from '../../../worker/volumes/platform/backup/kept-shadows.ts';
-import { ShiftedClock } from '../lib/shifted-clock.ts';
-import { startInOwnNetwork, unpackGoldenRoot, untilNewestLevel } from './lib/golden-root.ts';
-import { MemberDaemon } from './lib/member-daemon.ts';
-import { storedState } from './lib/stored-state.ts';
+import {
+  GoldenDaemons,
+  goldenState,
+  startInOwnNetwork,
+  unpackGoldenRoot,
+} from './lib/golden-root.ts';
 
 /** Checkpoints expire after a week, so the daemon runs at the time of the archive. */
-const writtenAtMs = Date.parse('2027-01-01T14:13:33Z');
+const writtenAt = '2027-01-01T14:13:33Z';
 
 test('snapshot and log give the state hash and the checksum that 0.5.0 computes', async () => {
-  await using folder = await mkdtempDisposable(join(tmpdir(), 'shoal-level-five-'));
-  await unpackGoldenRoot(5, folder.path);
-  const store = await storedState(folder.path);
+  const store = await goldenState('v5-manager');
   expect(store.view.level).toBe(5);
   expect(stateHash(store)).toBe(8_529_047_885_956_961);
   expect(store.check).toEqual({ index: 192, sum: 2_304_988_713, content: 3_201_711_375 });
@@ -29,7 +29,7 @@ test('snapshot and log give the state hash and the checksum that 0.5.0 computes'
 
 test("the checkpoints' files can be copied back", async ({ signal }) => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'shoal-level-five-'));
-  await unpackGoldenRoot(5, folder.path);
+  await unpackGoldenRoot('v5-manager', folder.path);
   const shadows = new KeptShadows(join(folder.path, 'worker', 'backup'));
   for (const copy of await shadows.kept())
     await shadows.copyKept(copy, join(folder.path, copy.name), signal);
@@ -38,38 +38,30 @@ test("the checkpoints' files can be copied back", async ({ signal }) => {
 });
 
 test('a daemon raises the level, and keeps the checkpoints, variables and staging copies', async () => {
-  const shiftSeconds = Math.round((writtenAtMs - Date.now()) / 1000);
-  using clock = new ShiftedClock(shiftSeconds);
-  await using daemon = await MemberDaemon.start('n1', '127.0.0.95:24796', clock.program);
-  await daemon.end('SIGTERM');
-  await unpackGoldenRoot(5, daemon.dataRoot);
+  await using goldens = new GoldenDaemons(writtenAt);
+  const daemon = await goldens.add('v5-manager', 'n1', '127.0.0.95:24796');
   await startInOwnNetwork(daemon);
   const get = async (path: string) => (await daemon.ask('GET', `/shoal/stacks/${path}`)).json;
-  try {
-    await untilNewestLevel(daemon, shiftSeconds);
-    for (const stack of ['snapshot', 'log']) {
-      expect((await get(stack)).Releases[0].Checkpoint).toMatchObject({
-        State: 'kept',
-        Release: 1,
-        Volumes: [{ Name: `${stack}_data`, Node: 'n1' }],
-      });
-      expect(await get(`${stack}/variables`)).toMatchObject({
-        Values: { WORD: 'three' },
-        Variables: [{ State: 'waiting' }],
-      });
-      expect(await get(`${stack}-copy/variables`)).toMatchObject({
-        Values: { WORD: 'copy' },
-        Variables: [{ State: 'deployed' }],
-      });
-      const { json } = await daemon.ask('POST', '/services/create', {
-        Name: `${stack}-copy_leak`,
-        Labels: { 'com.docker.stack.namespace': `${stack}-copy` },
-        TaskTemplate: { ContainerSpec: { Image: 'web:1' } },
-      });
-      expect(json.message).toContain('--allow outbound');
-    }
-  } finally {
-    // Leave the swarm, so that the proxy process exits.
-    await daemon.ask('POST', '/swarm/leave?force=1');
+  await goldens.untilNewestLevel(daemon);
+  for (const stack of ['snapshot', 'log']) {
+    expect((await get(stack)).Releases[0].Checkpoint).toMatchObject({
+      State: 'kept',
+      Release: 1,
+      Volumes: [{ Name: `${stack}_data`, Node: 'n1' }],
+    });
+    expect(await get(`${stack}/variables`)).toMatchObject({
+      Values: { WORD: 'three' },
+      Variables: [{ State: 'waiting' }],
+    });
+    expect(await get(`${stack}-copy/variables`)).toMatchObject({
+      Values: { WORD: 'copy' },
+      Variables: [{ State: 'deployed' }],
+    });
+    const { json } = await daemon.ask('POST', '/services/create', {
+      Name: `${stack}-copy_leak`,
+      Labels: { 'com.docker.stack.namespace': `${stack}-copy` },
+      TaskTemplate: { ContainerSpec: { Image: 'web:1' } },
+    });
+    expect(json.message).toContain('--allow outbound');
   }
 });

@@ -3,26 +3,18 @@
 // It holds the one manager of the cluster `golden`, restored from a backup so that it has a snapshot and a log after it. Each of the two has
 // a stack in maintenance with route rules and a crash, a notifier that is limited to that stack, and a stack whose logs were deleted.
 // The node keeps the log of the removed stack `log-kept`. The archive leaves out caches.
-import { mkdtempDisposable } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { stateHash } from '../../../manager/store/snapshot.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { runShoal } from '../cli/lib/run.ts';
-import { ShiftedClock } from '../lib/shifted-clock.ts';
-import { startInOwnNetwork, unpackGoldenRoot, untilNewestLevel } from './lib/golden-root.ts';
-import { MemberDaemon } from './lib/member-daemon.ts';
-import { storedState } from './lib/stored-state.ts';
+import { GoldenDaemons, goldenState, startInOwnNetwork } from './lib/golden-root.ts';
 
 /** Incidents and kept logs expire, so the daemon runs at the time of the archive. */
-const writtenAtMs = Date.parse('2027-01-09T06:58:17Z');
+const writtenAt = '2027-01-09T06:58:17Z';
 
 test('snapshot and log give the state hash and the checksum that 0.7.0 computes', async () => {
-  await using folder = await mkdtempDisposable(join(tmpdir(), 'shoal-level-seven-'));
-  await unpackGoldenRoot(7, folder.path);
-  const store = await storedState(folder.path);
+  const store = await goldenState('v7-manager');
   expect(store.view.level).toBe(7);
   expect(stateHash(store)).toBe(3_778_081_388_270_803);
   expect(store.check).toEqual({ index: 196, sum: 3_534_651_802, content: 995_311_473 });
@@ -40,32 +32,24 @@ test('snapshot and log give the state hash and the checksum that 0.7.0 computes'
 });
 
 test('a daemon raises the level, and keeps the name, maintenance, notifiers, crashes and logs', async () => {
-  const shiftSeconds = Math.round((writtenAtMs - Date.now()) / 1000);
-  using clock = new ShiftedClock(shiftSeconds);
-  await using daemon = await MemberDaemon.start('n1', '127.0.0.95:24797', clock.program);
-  await daemon.end('SIGTERM');
-  await unpackGoldenRoot(7, daemon.dataRoot);
+  await using goldens = new GoldenDaemons(writtenAt);
+  const daemon = await goldens.add('v7-manager', 'n1', '127.0.0.95:24797');
   await startInOwnNetwork(daemon);
   const get = async (path: string) => (await daemon.ask('GET', `/shoal/${path}`)).json;
-  try {
-    await untilNewestLevel(daemon, shiftSeconds);
-    expect(await get('cluster')).toMatchObject({ Name: 'golden' });
-    for (const stack of ['snapshot', 'log']) {
-      expect(await get('maintenance')).toContainEqual(
-        expect.objectContaining({ Stack: stack, Allow: ['203.0.113.7'], Message: stack }),
-      );
-      expect(await get('notifiers')).toContainEqual(
-        expect.objectContaining({ Name: stack, Events: ['failures'], Stacks: [stack] }),
-      );
-      expect((await get(`timeline?service=${stack}_web`)).Entries).toContainEqual(
-        expect.objectContaining({ Code: 'task-failed', ExitCode: 137 }),
-      );
-    }
-    const words = ['stack', 'logs', 'log-kept', '--since', '2027-01-09T06:00:00Z'];
-    const logs = async () => (await runShoal(`unix://${daemon.directory}/api.sock`, words)).out;
-    await expect.poll(logs, { timeout: 30_000, interval: 500 }).toContain('first of log-kept');
-  } finally {
-    // Leave the swarm, so that the proxy process exits.
-    await daemon.ask('POST', '/swarm/leave?force=1');
+  await goldens.untilNewestLevel(daemon);
+  expect(await get('cluster')).toMatchObject({ Name: 'golden' });
+  for (const stack of ['snapshot', 'log']) {
+    expect(await get('maintenance')).toContainEqual(
+      expect.objectContaining({ Stack: stack, Allow: ['203.0.113.7'], Message: stack }),
+    );
+    expect(await get('notifiers')).toContainEqual(
+      expect.objectContaining({ Name: stack, Events: ['failures'], Stacks: [stack] }),
+    );
+    expect((await get(`timeline?service=${stack}_web`)).Entries).toContainEqual(
+      expect.objectContaining({ Code: 'task-failed', ExitCode: 137 }),
+    );
   }
+  const words = ['stack', 'logs', 'log-kept', '--since', '2027-01-09T06:00:00Z'];
+  const logs = async () => (await runShoal(`unix://${daemon.directory}/api.sock`, words)).out;
+  await expect.poll(logs, { timeout: 30_000, interval: 500 }).toContain('first of log-kept');
 });

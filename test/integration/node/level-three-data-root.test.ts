@@ -2,20 +2,15 @@
 //
 // It holds one manager with a backup repository, restored from a backup so that it has a snapshot and a log after it. Each of the two has a stack
 // with two releases, a file tree, a seeded volume and a volume with a backup. Its node certificate expired in April 2025, so today's date has no effect.
-import { mkdtempDisposable, readdir } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { stateHash } from '../../../manager/store/snapshot.ts';
-import { unpackGoldenRoot, untilNewestLevel } from './lib/golden-root.ts';
-import { MemberDaemon } from './lib/member-daemon.ts';
-import { storedState } from './lib/stored-state.ts';
+import { GoldenDaemons, goldenState } from './lib/golden-root.ts';
 
 test('snapshot and log give the state hash and the checksum that 0.3.0 computes', async () => {
-  await using folder = await mkdtempDisposable(join(tmpdir(), 'shoal-level-three-'));
-  await unpackGoldenRoot(3, folder.path);
-  const store = await storedState(folder.path);
+  const store = await goldenState('v3-manager');
   expect(store.view.level).toBe(3);
   expect(stateHash(store)).toBe(1_030_832_492_160_108);
   expect(store.check).toEqual({ index: 105, sum: 1_264_242_788, content: 3_586_778_447 });
@@ -25,37 +20,31 @@ test(
   'a daemon raises the level, and serves the stacks, trees, volumes and backups',
   { tags: ['long'] },
   async () => {
-    await using daemon = await MemberDaemon.start('one', '127.0.0.93:24793');
-    await daemon.end('SIGTERM');
-    await unpackGoldenRoot(3, daemon.dataRoot);
+    await using goldens = new GoldenDaemons();
+    const daemon = await goldens.add('v3-manager', 'one', '127.0.0.93:24793');
     const Hashes = await readdir(join(daemon.dataRoot, 'raft', 'trees'));
     await daemon.start();
     const get = async (path: string): Promise<unknown> =>
       (await daemon.ask('GET', `/shoal/${path}`)).json;
-    try {
-      await untilNewestLevel(daemon);
-      for (const stack of ['snapshot', 'log']) {
-        expect(await get(`stacks/${stack}`)).toMatchObject({
-          Services: [{ ServiceName: `${stack}_db` }],
-          Releases: [2, 1].map((Number) => ({ Number, State: 'succeeded', Kept: true })),
-          PathClasses: { './data': 'data' },
-        });
-      }
-      expect(Hashes).toHaveLength(4);
-      expect((await daemon.ask('POST', '/shoal/trees/missing', { Hashes })).json).toEqual({
-        Hashes: [],
+    await goldens.untilNewestLevel(daemon);
+    for (const stack of ['snapshot', 'log']) {
+      expect(await get(`stacks/${stack}`)).toMatchObject({
+        Services: [{ ServiceName: `${stack}_db` }],
+        Releases: [2, 1].map((Number) => ({ Number, State: 'succeeded', Kept: true })),
+        PathClasses: { './data': 'data' },
       });
-      const homed = { Policy: 'exclusive', Home: { NodeID: (await daemon.swarm()).NodeID } };
-      expect(JSON.parse((await daemon.shoal('volume', 'ls', '--json')).stdout)).toMatchObject([
-        { ...homed, Name: 'log_data-4342514f' },
-        { ...homed, Name: 'log_rows', LastBackup: { Time: '2025-01-01T12:01:16.267Z' } },
-        { ...homed, Name: 'snapshot_data-4342514f' },
-        { ...homed, Name: 'snapshot_rows', LastBackup: { Time: '2025-01-01T12:00:44.031Z' } },
-      ]);
-      expect(await get('volumes/repository')).toMatchObject({ Location: '/srv/backups' });
-    } finally {
-      // Leave the swarm, so that the proxy process exits.
-      await daemon.ask('POST', '/swarm/leave?force=1');
     }
+    expect(Hashes).toHaveLength(4);
+    expect((await daemon.ask('POST', '/shoal/trees/missing', { Hashes })).json).toEqual({
+      Hashes: [],
+    });
+    const homed = { Policy: 'exclusive', Home: { NodeID: (await daemon.swarm()).NodeID } };
+    expect(JSON.parse((await daemon.shoal('volume', 'ls', '--json')).stdout)).toMatchObject([
+      { ...homed, Name: 'log_data-4342514f' },
+      { ...homed, Name: 'log_rows', LastBackup: { Time: '2025-01-01T12:01:16.267Z' } },
+      { ...homed, Name: 'snapshot_data-4342514f' },
+      { ...homed, Name: 'snapshot_rows', LastBackup: { Time: '2025-01-01T12:00:44.031Z' } },
+    ]);
+    expect(await get('volumes/repository')).toMatchObject({ Location: '/srv/backups' });
   },
 );

@@ -3,45 +3,33 @@
 // It holds one manager, restored from a backup so that it has a snapshot and a log after it. Each of the two has a secret, a config, a network, a
 // token, a registry login, a cron job, a service with a route, and a running service with a named volume and labels that 0.2.0 did not know.
 // Its node certificate expired in April 2025, so today's date has no effect.
-import { mkdtempDisposable } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { packageVersion } from '../../../common/platform/package-version.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
-import { unpackGoldenRoot, untilNewestLevel } from './lib/golden-root.ts';
-import { MemberDaemon } from './lib/member-daemon.ts';
-import { storedState } from './lib/stored-state.ts';
+import { GoldenDaemons, goldenState } from './lib/golden-root.ts';
+import type { MemberDaemon } from './lib/member-daemon.ts';
 
 test('snapshot and log give the state hash and the checksum that 0.2.0 computes', async () => {
-  await using folder = await mkdtempDisposable(join(tmpdir(), 'shoal-level-two-'));
-  await unpackGoldenRoot(2, folder.path);
-  const store = await storedState(folder.path);
+  const store = await goldenState('v2-manager');
   expect(store.view.level).toBe(2);
   expect(stateHash(store)).toBe(8_601_943_728_142_395);
   expect(store.check).toEqual({ index: 48, sum: 3_483_579_170, content: 2_106_095_005 });
 });
 
 test('a daemon serves every object, reports its version and raises the level', async () => {
-  await using daemon = await MemberDaemon.start('one', '127.0.0.92:24792');
-  await daemon.end('SIGTERM');
-  await unpackGoldenRoot(2, daemon.dataRoot);
+  await using goldens = new GoldenDaemons();
+  const daemon = await goldens.add('v2-manager', 'one', '127.0.0.92:24792');
   daemon.engine.addImage({ reference: 'registry.example/db:1' });
   await daemon.start();
-  try {
-    // The node that made the backup is down and stays at 0.2.0, which reports no version.
-    const versions = ['node', 'ls', '--format', '{{.Status}} {{.ShoalVersion}}'];
-    await daemon.until('the node reports its version', async () =>
-      (await daemon.shoal(...versions)).stdout.includes(`Ready ${packageVersion()}`),
-    );
-    expect((await daemon.shoal(...versions)).stdout).toContain('Down 0.2.0');
-    await expectObjects(daemon);
-    await untilNewestLevel(daemon);
-  } finally {
-    // Leave the swarm, so that the proxy process exits.
-    await daemon.ask('POST', '/swarm/leave?force=1');
-  }
+  // The node that made the backup is down and stays at 0.2.0, which reports no version.
+  const versions = ['node', 'ls', '--format', '{{.Status}} {{.ShoalVersion}}'];
+  await daemon.until('the node reports its version', async () =>
+    (await daemon.shoal(...versions)).stdout.includes(`Ready ${packageVersion()}`),
+  );
+  expect((await daemon.shoal(...versions)).stdout).toContain('Down 0.2.0');
+  await expectObjects(daemon);
+  await goldens.untilNewestLevel(daemon);
 });
 
 async function expectObjects(daemon: MemberDaemon): Promise<void> {

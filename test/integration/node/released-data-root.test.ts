@@ -2,41 +2,33 @@
 //
 // It holds one manager with a snapshot and a log after it, the service `web` with a published port and registry credentials, and five services
 // without replicas. Its node certificate expired in April 2025, so today's date has no effect. The engine is new, as after a restore.
-import { execFileSync } from 'node:child_process';
-import { mkdir, readFile, rm } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { MemberDaemon } from './lib/member-daemon.ts';
+import { GoldenDaemons } from './lib/golden-root.ts';
+import type { MemberDaemon } from './lib/member-daemon.ts';
 
 interface Task {
   readonly CreatedAt: string;
   readonly Status: { readonly State: string };
 }
 
-const archive = join(import.meta.dirname, '../../testdata/dataroot/v1-manager.tar.gz');
+const goldens = new GoldenDaemons();
 /** The beginning of the service's `X-Registry-Auth`. */
 const credentials = btoa('{"username":"deploy",');
 let daemon: MemberDaemon;
 let oldJournal: string;
 
 beforeAll(async () => {
-  daemon = await MemberDaemon.start('one', '127.0.0.91:24791');
-  await daemon.end('SIGTERM');
-  await rm(daemon.dataRoot, { recursive: true });
-  await mkdir(daemon.dataRoot);
-  execFileSync('tar', ['-C', daemon.dataRoot, '--no-same-owner', '-xzf', archive]);
+  daemon = await goldens.add('v1-manager', 'one', '127.0.0.91:24791');
   oldJournal = await journal();
   daemon.engine.addImage({ reference: 'registry.example/web:1' });
   await daemon.start();
   await daemon.until('it serves', async () => (await daemon.nodes()).size === 1);
 });
 
-afterAll(async () => {
-  // Leave the swarm, so that the proxy process exits.
-  await daemon.ask('POST', '/swarm/leave?force=1');
-  await daemon[Symbol.asyncDispose]();
-});
+afterAll(() => goldens[Symbol.asyncDispose]());
 
 async function journal(): Promise<string> {
   return await readFile(join(daemon.dataRoot, 'worker', 'journal', 'journal'), 'latin1');

@@ -82,6 +82,17 @@ export class MemberDaemon implements AsyncDisposable {
     launcher = shoalProgram,
     options: Readonly<Record<string, string>> = {},
   ): Promise<MemberDaemon> {
+    const daemon = await MemberDaemon.create(name, address, launcher);
+    await daemon.start(options);
+    return daemon;
+  }
+
+  /** Creates a node with its engine, without starting the daemon. */
+  static async create(
+    name: string,
+    address: string,
+    launcher = shoalProgram,
+  ): Promise<MemberDaemon> {
     const directory = await mkdtemp(join(tmpdir(), 'shoal-member-'));
     const engine = new FakeEngine({
       clock: new NodeClock(),
@@ -91,7 +102,6 @@ export class MemberDaemon implements AsyncDisposable {
     const dockerd = await serveFakeEngine(engine, join(directory, 'engine.sock'));
     const daemon = new MemberDaemon({ name, address, engine, directory, dockerd });
     daemon.program = launcher;
-    await daemon.start(options);
     return daemon;
   }
 
