@@ -11,7 +11,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Host } from '../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
-import { releases, unpackRelease } from '../lib/releases.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
 import { sourceProgram } from './lib/shoal-node.ts';
 
@@ -247,27 +246,4 @@ test("a failed pull of a tag that another node's engine has suggests shoal push"
       interval: 500,
     })
     .toContain(`n1 has this image: run "shoal push --from n1 ${tag}"`);
-});
-
-test('a worker of 0.2.0 sends and receives whole archives', async () => {
-  const old = join(directory, 'old');
-  await fs.mkdir(old);
-  unpackRelease(
-    releases.find(({ version }) => version === '0.2.0'),
-    old,
-  );
-  laptop.node.program = join(old, 'cli', 'shoal');
-  await laptop.startDaemon();
-  const token = await manager.mustDocker('swarm', 'join-token', '-q', 'worker');
-  await laptop.mustDocker('swarm', 'join', '--token', token.trim(), `${manager.address}:2377`);
-  await expect
-    .poll(() => manager.mustDocker('node', 'ls'), { timeout: 30_000 })
-    .toMatch(/n3 +Ready/);
-  for (const host of [laptop, worker]) {
-    const container = outputOf(await host.dockerOfEngine('create', bed.image));
-    outputOf(await host.dockerOfEngine('cp', import.meta.filename, `${container}:/${host.name}`));
-    const id = outputOf(await host.dockerOfEngine('commit', container, 'mixed:1'));
-    outputOf(await manager.shoal('push', '--from', host.name, 'mixed:1'));
-    for (const each of bed.hosts) outputOf(await each.dockerOfEngine('inspect', id));
-  }
 });

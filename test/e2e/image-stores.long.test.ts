@@ -16,7 +16,6 @@ import { hasContainerdStore } from '../integration/lib/dockerd.ts';
 import type { Host } from '../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
-import { releases, unpackRelease } from '../lib/releases.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
 import { sourceProgram } from './lib/shoal-node.ts';
 
@@ -389,36 +388,4 @@ test('an image that its engine cannot save whole is refused, and leaves nothing'
   expect((await bed.host(2).shoal('push', '--from', 'n1', 'partial:1')).stderr).toMatch(refusal);
   expect(outputOf(await bed.host(2).shoal('image', 'ls'))).not.toContain('partial');
   expect(await imagesOn(1)).toContain(indexId);
-});
-
-test('a node of 0.2.0 with the containerd store sends and receives, and its images keep their ids', async () => {
-  const [manager, old] = [bed.host(1), bed.host(3)];
-  await fs.mkdir(join(directory, 'old'));
-  unpackRelease(
-    releases.find(({ version }) => version === '0.2.0'),
-    join(directory, 'old'),
-  );
-  old.node.program = join(directory, 'old', 'cli', 'shoal');
-  await old.startDaemon();
-  const token = await manager.mustDocker('swarm', 'join-token', '-q', 'worker');
-  await old.mustDocker('swarm', 'join', '--token', token.trim(), `${manager.address}:2377`);
-  await expect.poll(() => manager.mustDocker('node', 'ls'), waiting).toMatch(/n3 +Ready/);
-  const push = async (from: string) =>
-    outputOf(await manager.shoal('push', '--from', from, 'mixed:1'));
-  let pinned = '';
-  for (const number of [3, 1]) {
-    const container = await onEngine(number, 'create', bed.image);
-    await onEngine(number, 'cp', import.meta.filename, `${container}:/n${number}`);
-    pinned = `mixed:1@${await onEngine(number, 'commit', container, 'mixed:1')}`;
-    expect(await push(`n${number}`)).toBe(pinned);
-  }
-  await manager.mustDocker('service', 'create', '-d', '--name=mixed', '--mode=global', 'mixed:1');
-  for (const number of [1, 2, 3])
-    await expect.poll(() => running(number, 'mixed'), waiting).toHaveLength(1);
-  // The classic store runs such an image, but can pass it on only once it has an archive.
-  expect(outputOf(await manager.shoal('image', 'ls'))).toMatch(
-    /^mixed:1 .* n1, (n2, )?n3 +mixed$/m,
-  );
-  await manager.mustDocker('node', 'rm', '--force', 'n3');
-  expect(await push('n1')).toBe(pinned);
 });

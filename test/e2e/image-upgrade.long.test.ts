@@ -1,11 +1,11 @@
-// Images that are pushed before and during an upgrade survive a prune after it. 0.3.0 has no archives, 0.5.0 has whole ones, and 0.6.0 has layers.
+// Images that are pushed before and after an upgrade survive a prune. 0.3.0 has no archives, 0.5.0 has whole ones, and 0.6.0 has layers.
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 
 import { releases } from '../lib/releases.ts';
 import { outputOf } from './lib/clients.ts';
 import { Cluster, patience } from './lib/project-cluster.ts';
-import { shoalProgram } from './lib/shoal-node.ts';
+import { upgradeStopped } from './lib/stopped-upgrade.ts';
 
 describe.for(['0.3.0', '0.5.0', '0.6.0'])('from %s', (from) => {
   const cluster = new Cluster(
@@ -15,36 +15,33 @@ describe.for(['0.3.0', '0.5.0', '0.6.0'])('from %s', (from) => {
 
   test('pushed images survive a prune after the upgrade', { timeout: 300_000 }, async () => {
     const { hosts, image } = cluster.bed;
-    const [oldProgram, ids] = [hosts[0].node.program, []];
+    const ids = [];
     const archived = async (hex) => {
       const has = ({ node }) => existsSync(`${node.dataRoot}/worker/images/index/${hex}`);
       await expect.poll(() => hosts.filter(has).length, patience).toBeGreaterThanOrEqual(2);
     };
     /** Pushes a new image of the third host's engine through the first host. */
-    const push = async (program) => {
+    const push = async () => {
       const [name, own] = [`app${ids.length}`, hosts[2]];
       const container = outputOf(await own.dockerOfEngine('create', image));
       outputOf(await own.dockerOfEngine('cp', import.meta.filename, `${container}:/${name}`));
       outputOf(await own.dockerOfEngine('commit', container, name));
-      const line = `DOCKER_HOST=unix://${own.engine.socketPath} ${program} push ${name}`;
+      const line = `DOCKER_HOST=unix://${own.engine.socketPath} shoal push ${name}`;
       ids.push((await cluster.must(line)).slice(-64));
       await cluster.must(`docker service create -d --name ${name} --replicas 0 ${name}`);
-      if (from !== '0.3.0') await archived(ids.at(-1));
     };
-    for (const [index, host] of hosts.entries()) {
-      for (const program of index < 2 ? [oldProgram, shoalProgram] : []) await push(program);
-      await host.stop();
-      host.node.program = shoalProgram;
-      await host.startDaemon();
-      const ready = async () => (await cluster.run('docker node ls')).stdout.match(/Ready/g);
-      await expect.poll(ready, patience).toHaveLength(3);
-    }
+    await push();
+    await push();
+    if (from !== '0.3.0') for (const hex of ids) await archived(hex);
+    await upgradeStopped(hosts);
+    await cluster.swarm.settled();
+    await push();
     for (const hex of ids) await archived(hex);
     for (const host of hosts) {
       outputOf(await host.dockerOfEngine('image', 'prune', '-af'));
       expect(outputOf(await host.dockerOfEngine('images', '-q', 'shoal-pushed'))).toBe('');
     }
-    await cluster.must('shoal service scale app0=3 app1=3 app2=3 app3=3');
+    await cluster.must('shoal service scale app0=3 app1=3 app2=3');
     for (const index of ids.keys()) expect(await cluster.containers(`app${index}`)).toHaveLength(3);
   });
 });

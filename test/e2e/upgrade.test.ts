@@ -1,10 +1,9 @@
-// Upgrades three managers and a worker on real hosts from the last and the first release, one at a time, while a published service takes requests.
-// The steps of one release share the hosts and run in order. `-t 0.1.0` selects one release. The golden data roots cover the releases between.
+// Upgrades three managers and a worker on real hosts from the last release, one at a time, while a published service takes requests.
+// The steps share the hosts and run in order. stopped-upgrade.long.test.ts covers older releases.
 import { engineUpgradeSteps } from './lib/engine-upgrade-steps.ts';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 
 import { packageVersion } from '../../common/platform/package-version.ts';
@@ -13,10 +12,9 @@ import type { ClusterVolume } from '../../proto/http/volumes.ts';
 import { proxyProtocol } from '../../worker/proxy/channel.ts';
 import { busyboxImage, loadBusyboxImage } from '../integration/lib/busybox-image.ts';
 import type { Host, HostContainer } from '../integration/testbed/host.ts';
-import { outsideAddress } from '../integration/testbed/network.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
-import { hasRelease, releases, unpackRelease, type Release } from '../lib/releases.ts';
+import { hasRelease, releases, unpackRelease } from '../lib/releases.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
 import { Endurance } from './lib/endurance.ts';
 import { unexplained, type Outage } from './lib/failures.ts';
@@ -25,10 +23,11 @@ import { eventually, shoalProgram } from './lib/shoal-node.ts';
 import { Traffic } from './lib/traffic.ts';
 import { UpgradeStacks } from './lib/upgrade-stacks.ts';
 
+const [release] = releases;
+const daemonFlags = { '--api-addr': '0.0.0.0:2376' };
 const port = 8080;
 const stackTask = /^(blog|paused|shop|pr-1|notes|staging|wiki)_/;
 const secret = { Name: 'key', Data: btoa('hunter2') };
-const refused = [1, expect.stringContaining('upgrade all managers')];
 const makeExclusive = [
   'service',
   'update',
@@ -43,8 +42,7 @@ let swarm: Swarm;
 let life: Endurance;
 let containers: readonly HostContainer[];
 let stacks: UpgradeStacks;
-let daemonFlags: Readonly<Record<string, string>>;
-let writes: number;
+let writes = 0;
 /** True if the release's proxy speaks another protocol, so that an upgrade replaces it. */
 let isProxyReplaced: boolean;
 const traffic = new Map<Host, Traffic>();
@@ -52,52 +50,26 @@ const traffic = new Map<Host, Traffic>();
 const outages = new Map<Host, Outage>();
 const stepStarts: { step: string; stepAtMs: number }[] = [];
 
-for (const release of [releases[0], releases.at(-1)]) {
-  if (!hasRelease(release))
-    console.log(`An upgrade test is skipped: the git history lacks commit ${release.commit}.`);
-  const options = release === releases[0] ? {} : { tags: ['long'] };
-  describe.runIf(hasRelease(release))(`an upgrade from ${release.version}`, options, () => {
-    beforeAll(async () => {
-      await startOldCluster(release);
-    });
+if (!hasRelease(release))
+  console.log(`The upgrade test is skipped: the git history lacks commit ${release.commit}.`);
 
-    beforeEach(({ task }) => {
-      stepStarts.push({ step: task.name, stepAtMs: Date.now() });
-    });
+describe.runIf(hasRelease(release))(`an upgrade from ${release.version}`, () => {
+  beforeAll(startOldCluster);
 
-    afterAll(async () => {
-      for (const requests of traffic.values()) await requests.stop();
-      traffic.clear();
-      outages.clear();
-      stepStarts.length = 0;
-      await bed[Symbol.asyncDispose]();
-      await rm(directory, { recursive: true });
-    });
-
-    if (isFirst(release)) firstReleaseSteps(release);
-    else lastReleaseSteps(release);
+  beforeEach(({ task }) => {
+    stepStarts.push({ step: task.name, stepAtMs: Date.now() });
   });
-}
 
-function isFirst({ level }: Release): boolean {
-  return level === 1;
-}
+  afterAll(async () => {
+    for (const requests of traffic.values()) await requests.stop();
+    await bed[Symbol.asyncDispose]();
+    await rm(directory, { recursive: true });
+  });
 
-function firstReleaseSteps(release: Release): void {
-  managerSteps(release);
-  levelOneWorkerSteps();
-  workerSteps();
-  volumeSteps();
-  oldBridgeSteps();
-  overlayStep();
-  oldProxyStep();
-  oldManagerStep();
-}
-
-function lastReleaseSteps(release: Release): void {
   newClientSteps();
-  managerSteps(release);
-  laterWorkerSteps();
+  oldLeaderSteps();
+  newLeaderSteps();
+  oldWorkerSteps();
   workerSteps();
   stackSteps();
   oldNameSteps();
@@ -105,7 +77,7 @@ function lastReleaseSteps(release: Release): void {
   engineUpgradeSteps(() => bed, port);
   overlayStep();
   oldManagerStep();
-}
+});
 
 function newClientSteps(): void {
   test('the new client finds nothing to change or ask in the old cluster', async () => {
@@ -113,27 +85,43 @@ function newClientSteps(): void {
   });
 }
 
-function managerSteps(release: Release): void {
-  let term: number;
-
-  test('a new manager agrees with an old leader, and refuses the features that it lacks', async () => {
+function oldLeaderSteps(): void {
+  test('a new manager agrees with an old leader', async () => {
     console.log(`term ${termOf(swarm.managers)} before the upgrade`);
     await upgrade(bed.host(2));
     expect((await swarm.agreedLeader()).node.program).not.toBe(shoalProgram);
     await expectAgreement();
-    if (!isFirst(release)) await expectOldNames();
+    await expectOldNames();
     const network = await bed.host(2).docker('network', 'create', '-d', 'overlay', 'early');
-    expect([network.code, network.stderr]).toEqual(isFirst(release) ? refused : [0, '']);
+    expect([network.code, network.stderr]).toEqual([0, '']);
     const label = await bed.host(2).docker(...makeExclusive);
-    expect([label.code, label.stderr]).toEqual(isFirst(release) ? refused : [0, '']);
+    expect([label.code, label.stderr]).toEqual([0, '']);
+  });
+
+  test('a task with a secret starts on the upgraded node under the old leader', async () => {
+    const host = bed.host(2);
+    const first = { ...secret, Name: 'first' };
+    expect((await host.api('POST', '/secrets/create', first)).status).toBe(201);
+    const rest = `--constraint node.hostname==n2 --secret first --init ${busyboxImage} sleep 999`;
+    await createService('first-reader', ...rest.split(' '));
+    await untilRunning('first-reader', 1);
+    const id = outputOf(await host.dockerOfEngine('ps', '-q', '--filter', 'name=first-reader'));
+    expect(outputOf(await host.dockerOfEngine('exec', id, 'cat', '/run/secrets/first'))).toBe(
+      'hunter2',
+    );
+    expect((await swarm.agreedLeader()).node.program).toBe(oldProgram());
+    await host.mustDocker('service', 'rm', 'first-reader');
   });
 
   test('node ls shows which node is upgraded', async () => {
     const { version } = release;
     await untilVersions(bed.host(2), [version, packageVersion(), version, version]);
-    // A manager before 0.3.0 knows no versions, and still lists the nodes.
     expect((await bed.host(3).shoal('node', 'ls')).stdout).toContain('n4');
   });
+}
+
+function newLeaderSteps(): void {
+  let term: number;
 
   test('an old manager agrees with a new leader', async () => {
     await upgrade(bed.host(1));
@@ -145,7 +133,7 @@ function managerSteps(release: Release): void {
     const { status } = await bed
       .host(1)
       .api('POST', '/secrets/create', { ...secret, Name: 'early' });
-    expect(status).toBe(isFirst(release) ? 400 : 201);
+    expect(status).toBe(201);
     expect(await levelEvents()).toBe('');
   });
 
@@ -162,28 +150,9 @@ function managerSteps(release: Release): void {
     await expectAgreement();
   });
 
-  test('neither the old follower nor the slower heartbeats have caused an election', async () => {
-    // The heartbeats of an idle leader slow down when the level reaches 6.
-    if (isFirst(release)) await sleep(5000);
+  test('the old follower has caused no election', () => {
     console.log(`term ${termOf(swarm.managers)} after the upgrade`);
     expect(termOf(swarm.managers)).toBe(term);
-  });
-}
-
-function levelOneWorkerSteps(): void {
-  test('the old worker gets no task with a secret', async () => {
-    await createService('reader', '--mode', 'global', '--secret', 'key', bed.image);
-    await untilRunning('reader', 3);
-    expect(await tasksOf('reader')).toContain('secrets and configs not supported on 1 node');
-    const names = (await bed.host(4).containers()).map(({ name }) => name);
-    expect(names.filter((name) => !isKept(name))).toEqual([]);
-  });
-
-  test('shoal top names the old worker as missing', async () => {
-    const { stdout } = await bed.host(1).shoal('top', '--json', '--node', 'n4');
-    expect(JSON.parse(stdout).Missing).toMatchObject([
-      { Hostname: 'n4', Reason: 'it runs an older release of Shoal' },
-    ]);
   });
 }
 
@@ -194,7 +163,7 @@ function oldNameSteps(): void {
   });
 }
 
-function laterWorkerSteps(): void {
+function oldWorkerSteps(): void {
   test('old containers resolve on new managers and on the old worker', expectOldNames);
 
   test('the old worker gets a task with a secret', async () => {
@@ -309,58 +278,6 @@ function homeSteps(): void {
   });
 }
 
-function volumeSteps(): void {
-  const tasks = async (): Promise<string> =>
-    await bed
-      .host(1)
-      .mustDocker('service', 'ps', '--format', '{{.Node}} {{.DesiredState}} {{.ID}}', 'db');
-
-  test('an old service stays per-node, and the label gives its volume a home without a restart', async () => {
-    const [before, { Name, Policy, Home }] = [await tasks(), await volume()];
-    expect([Name, Policy, Home]).toEqual(['data', 'per-node', undefined]);
-    await bed.host(1).mustDocker(...makeExclusive);
-    await until('the volume has a home', async () => (await volume()).Home?.State === 'ready');
-    expect(await volume()).toMatchObject({
-      Policy: 'exclusive',
-      Home: { Node: before.split(' ')[0] },
-    });
-    // These writes also give the orchestrator time to replace the task, if it wanted to.
-    await expectAgreement();
-    expect(await tasks()).toBe(before);
-    expect(await keptContainers()).toEqual(containers);
-    // Later steps drain nodes, which would move the volume.
-    await bed.host(1).mustDocker('service', 'rm', 'db');
-  });
-}
-
-function oldBridgeSteps(): void {
-  test('a node with the old ingress bridge answers from its own task', async () => {
-    for (const host of bed.hosts) {
-      const own = (await host.containers()).find(({ name }) => name.startsWith('web.'));
-      for (let round = 0; round < 8; round += 1)
-        expect(await bed.curl(host, port)).toBe(own?.id.slice(0, 12));
-    }
-  });
-
-  test('a drain replaces the old ingress bridge, and the node joins the routing mesh', async () => {
-    const [manager, worker] = [bed.host(1), bed.host(4)];
-    const bridge = await ingressBridge(worker);
-    await manager.mustDocker('node', 'update', '--availability', 'drain', 'n4');
-    await until('the bridge is replaced', async () => (await ingressBridge(worker)) !== bridge);
-    await manager.mustDocker('node', 'update', '--availability', 'active', 'n4');
-    await createService('pinned', '--constraint', 'node.hostname==n4', '-p', '8081:80', bed.image);
-    await manager.mustDocker('node', 'update', '--availability', 'drain', 'n3');
-    for (const host of [worker, bed.host(3)]) {
-      await until(
-        `${host.name} forwards with the client's address`,
-        async () => (await bed.curl(host, 8081, '/client')) === outsideAddress,
-      );
-    }
-    await manager.mustDocker('node', 'update', '--availability', 'active', 'n3');
-    expect(await bed.curl(manager, port)).toBeDefined();
-  });
-}
-
 function overlayStep(): void {
   test('a service reads a secret and reaches another node by name on an overlay network', async () => {
     const [manager, worker] = [bed.host(1), bed.host(4)];
@@ -407,64 +324,24 @@ function oldManagerStep(): void {
   });
 }
 
-function oldProxyStep(): void {
-  test('each host counts the requests of two routes apart, which no older proxy does', async () => {
-    const labels = ['host=a.test', 'rate-limit=1/h', 'b.host=b.test', 'b.rate-limit=1/h'];
-    // No other node reaches a task on an ingress bridge of 0.1.0, which n1 and n2 still have.
-    await createService(
-      'sites',
-      '--mode=global',
-      ...labels.map((one) => `--label=shoal.http.${one}`),
-      bed.image,
-    );
-    for (const { address } of bed.hosts)
-      for (const site of ['a.test', 'b.test']) {
-        const curl = [
-          'curl',
-          '-s',
-          '--noproxy',
-          '*',
-          '-m',
-          '5',
-          '-w',
-          '%{http_code}',
-          '-H',
-          `Host: ${site}`,
-          address,
-        ];
-        let status = '';
-        await until('the route answers', async () => {
-          status = (await runCommand([...bed.outside, ...curl], {})).stdout.slice(-3);
-          return !['000', '404', '503'].includes(status);
-        });
-        expect(status).toBe('200');
-      }
-    await bed.host(1).mustDocker('service', 'rm', 'sites');
-  });
-}
-
 function oldProgram(): string {
   return join(directory, 'cli', 'shoal');
 }
 
-async function startOldCluster(release: Release): Promise<void> {
+async function startOldCluster(): Promise<void> {
   directory = await mkdtemp(join(tmpdir(), 'shoal-release-'));
   unpackRelease(release, directory);
   const channel = await readFile(join(directory, 'worker', 'proxy', 'channel.ts'), 'utf8');
   isProxyReplaced = !channel.includes(`proxyProtocol = ${proxyProtocol};`);
-  writes = 0;
-  daemonFlags = isFirst(release) ? {} : { '--api-addr': '0.0.0.0:2376' };
   bed = await Testbed.start({ hosts: 4, withDaemons: false, oldEngines: [2, 4] });
   for (const host of bed.hosts) host.node.program = oldProgram();
   await Promise.all(bed.hosts.map(async (host) => await host.startDaemon(daemonFlags)));
   swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, 3), bed.hosts.slice(3));
-  // Since 0.4.0, `cluster up` encrypts a new cluster.
-  if (!isFirst(release)) {
-    const SHOAL_HOST = `unix://${bed.host(1).node.socketPath}`;
-    outputOf(await runCommand([oldProgram(), 'encryption', 'on'], { SHOAL_HOST }));
-    stacks = new UpgradeStacks(bed);
-  }
-  await Promise.all([!isFirst(release) && stacks.create(oldProgram()), startServices(release)]);
+  // `cluster up` encrypts a new cluster.
+  const SHOAL_HOST = `unix://${bed.host(1).node.socketPath}`;
+  outputOf(await runCommand([oldProgram(), 'encryption', 'on'], { SHOAL_HOST }));
+  stacks = new UpgradeStacks(bed);
+  await Promise.all([stacks.create(oldProgram()), startServices()]);
   for (const host of bed.hosts) {
     await until(`${host.name} answers`, async () => Boolean(await bed.curl(host, port)));
     traffic.set(host, new Traffic(host.engine, port, 10));
@@ -474,17 +351,15 @@ async function startOldCluster(release: Release): Promise<void> {
   const current = containers.filter(
     ({ name, isRunning }) => isRunning || !name.startsWith('notes'),
   );
-  expect(current.filter(({ name }) => stackTask.test(name))).toHaveLength(
-    isFirst(release) ? 0 : 10,
-  );
+  expect(current.filter(({ name }) => stackTask.test(name))).toHaveLength(10);
 }
 
-async function startServices(release: Release): Promise<void> {
+async function startServices(): Promise<void> {
   life = new Endurance(bed, swarm, 4);
   await life.createWeb(bed.host(1), '-p', `${port}:80`, '--env', 'PARALLEL=1');
   await createService('db', '--mount', 'type=volume,source=data,target=/data', bed.image);
   await untilRunning('db', 1);
-  if (!isFirst(release)) await startNamedContainers();
+  await startNamedContainers();
 }
 
 /** Runs a task and an attached container on n2 and on n4, each with a host name. */

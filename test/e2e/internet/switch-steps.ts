@@ -1,8 +1,6 @@
-import { mkdir } from 'node:fs/promises';
 import { afterAll, expect, test } from 'vitest';
 
 import type { Host } from '../../integration/testbed/host.ts';
-import { releases, unpackRelease } from '../../lib/releases.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 
 const soon = { timeout: 30_000, interval: 500 };
@@ -11,7 +9,7 @@ const port = 8093;
 const sh = async (host: Host, script: string): Promise<string> =>
   (await host.engine.exec('sh', ['-ec', script])).stdout;
 
-/** What blocks the switch of encryption, and nodes that cannot take part. */
+/** What blocks the switch of encryption. */
 export function switchSteps(cluster: Cluster): void {
   let worker: Host;
   const join = async (): Promise<string> => {
@@ -59,23 +57,6 @@ export function switchSteps(cluster: Cluster): void {
     const refusal = await cluster.refusal('shoal encryption off --yes');
     expect(refusal).toContain(`does not pass between n1 and ${worker.name}`);
     expect(await cluster.must('shoal status')).toMatch(/^Traffic +encrypted \(/m);
-  });
-
-  test('a downgraded worker loses its peers, and cannot join again', async () => {
-    await mkdir(cluster.path('downgrade'));
-    unpackRelease(
-      releases.find(({ version }) => version === '0.3.0'),
-      cluster.path('downgrade'),
-    );
-    await worker.stop();
-    worker.node.program = cluster.path('downgrade/cli/shoal');
-    await worker.startDaemon();
-    await cluster.expectProblem('node-not-encrypting', `${worker.name} runs an older release`);
-    await expect.poll(() => sh(worker, 'bridge fdb show dev shvx'), soon).not.toContain(' dst ');
-    for (let request = 0; request < 20; request += 1)
-      expect(await cluster.bed.curl(cluster.bed.host(1), port)).toMatch(/n[123]/);
-    await worker.mustDocker('swarm', 'leave');
-    expect(await join()).toContain('this node runs an older release of Shoal: upgrade it');
   });
 }
 

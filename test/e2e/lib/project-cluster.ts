@@ -22,16 +22,16 @@ export interface Container {
 /** The loader of each image, by its name in the registry. */
 type Images = Readonly<Record<string, (socketPath: string, reference: string) => Promise<void>>>;
 
-/** Three managers, each with its own `/srv`, and a registry with images of real programs. */
+/** Three managers and any workers, each with its own `/srv`, and a registry with images of real programs. */
 export class Cluster {
   bed!: Testbed;
   swarm!: Swarm;
 
   /** Registers hooks that start the hosts, on `release` if it is given, and remove them. The fields are unset until then. */
-  constructor(images: Images, release?: Release) {
+  constructor(images: Images, release?: Release, { workers = 0 } = {}) {
     const started = new AsyncDisposableStack();
     beforeAll(async () => {
-      this.bed = started.use(await Testbed.start({ hosts: 3, withDaemons: false }));
+      this.bed = started.use(await Testbed.start({ hosts: 3 + workers, withDaemons: false }));
       await this.pushImages(images);
       await this.#form(release);
     });
@@ -139,7 +139,7 @@ export class Cluster {
         await host.startDaemon();
       }),
     );
-    this.swarm = await Swarm.form(shoalSwarm, this.bed.hosts);
+    this.swarm = await Swarm.form(shoalSwarm, this.bed.hosts.slice(0, 3), this.bed.hosts.slice(3));
   }
 
   async pushImages(images: Images): Promise<void> {

@@ -1,33 +1,34 @@
 import { expect, test } from 'vitest';
 
 import { newestLevel } from '../../../manager/store/levels.ts';
-import type { Release } from '../../lib/releases.ts';
+import { releases, type Release } from '../../lib/releases.ts';
 import { shoalProgram } from '../lib/shoal-node.ts';
 import { patience, type Cluster } from '../lib/project-cluster.ts';
+import { upgradeStopped } from '../lib/stopped-upgrade.ts';
 
 export function upgradeSteps(cluster: Cluster, release: Release): void {
   const containers = () => Promise.all(cluster.bed.hosts.map((host) => host.containers()));
 
   test('neither the upgrade nor the next unchanged deploy restarts a task', async () => {
     const before = await containers();
-    // As the guide advises for 0.3.0: on a busy machine, a daemon's restart can outlast the default 30 s.
-    if (release.level === 3)
-      await cluster.must(
-        'for s in 10 20 40; do docker swarm update --dispatcher-heartbeat "$s"s; sleep $s; done',
-      );
-    for (const host of cluster.bed.hosts) {
-      expect(await host.stop()).toBe(0);
-      host.node.program = shoalProgram;
-      await host.startDaemon();
-      await cluster.swarm.settled();
-    }
-    const events = 'docker events --since 1 --until 0s --filter type=cluster';
-    await expect.poll(() => cluster.must(events), patience).toContain(`level.new=${newestLevel}`);
-    await cluster.must('docker swarm update --dispatcher-heartbeat 5s');
+    if (release === releases[0]) await upgradeRolling(cluster);
+    else await upgradeStopped(cluster.bed.hosts);
+    await cluster.swarm.settled();
     // The deploy only records that the file opens the databases' ports on purpose.
     const plan = await cluster.must('shoal deploy', 'books');
     expect(plan).not.toMatch(/^\s*[~+-] (?!.*shoal\.ports\.address)/m);
     await expect.poll(() => cluster.problems(), patience).toEqual([]);
     expect(await containers()).toEqual(before);
   });
+}
+
+async function upgradeRolling(cluster: Cluster): Promise<void> {
+  for (const host of cluster.bed.hosts) {
+    expect(await host.stop()).toBe(0);
+    host.node.program = shoalProgram;
+    await host.startDaemon();
+    await cluster.swarm.settled();
+  }
+  const events = 'docker events --since 1 --until 0s --filter type=cluster';
+  await expect.poll(() => cluster.must(events), patience).toContain(`level.new=${newestLevel}`);
 }

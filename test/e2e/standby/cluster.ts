@@ -92,26 +92,27 @@ export class MachineCluster implements AsyncDisposable {
     await Promise.all(machines.map((machine) => this.join(machine)));
   }
 
-  /** Gives the managers the package of this checkout, one at a time. @returns a function that does so for a machine */
-  async upgrade(): Promise<(machine: WorkerMachine) => Promise<void>> {
+  /** Stops every daemon, and starts the machines' and then the managers' from the package of this checkout. */
+  async upgrade(): Promise<void> {
+    const { hosts, machines } = this.bed;
     const files = `${this.files}-upgraded`;
     await this.#install(files);
     this.program = join(files, 'usr/lib/shoal/cli/shoal');
-    for (const host of this.bed.hosts) {
-      await host.stop();
-      host.node.program = this.program;
-      await host.startDaemon({ '--log-level': 'info' });
-      await until('the managers have a leader', () => this.swarm.agreedLeader());
-    }
-    return async (machine) => {
-      const put = (part: string) =>
-        machine.put(join(files, 'usr/lib/shoal', part), `/usr/lib/shoal/${part}`);
-      // Copying Node.js is slow under emulation, so the old daemon runs meanwhile.
-      await put('runtime');
-      await machine.must('systemctl stop shoal');
-      for (const part of ['cli', 'build']) await put(part);
-      await machine.must('sync; systemctl start --no-block shoal');
-    };
+    const put = (machine: WorkerMachine, part: string) =>
+      machine.put(join(files, 'usr/lib/shoal', part), `/usr/lib/shoal/${part}`);
+    // Copying Node.js is slow under emulation, so the old daemons run meanwhile.
+    await Promise.all(machines.map((machine) => put(machine, 'runtime')));
+    await Promise.all(hosts.map((host) => host.stop()));
+    await Promise.all(
+      machines.map(async (machine) => {
+        await machine.must('systemctl stop shoal');
+        for (const part of ['cli', 'build']) await put(machine, part);
+        await machine.must('sync; systemctl start --no-block shoal');
+      }),
+    );
+    for (const { node } of hosts) node.program = this.program;
+    await Promise.all(hosts.map(({ node }) => node.start({ '--log-level': 'info' }, 'socket')));
+    await until('the managers have a leader', () => this.swarm.agreedLeader());
   }
 
   async join(machine: WorkerMachine): Promise<void> {

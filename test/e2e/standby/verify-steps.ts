@@ -13,9 +13,7 @@ export async function upgradeAndVerify(database: Database): Promise<void> {
   const { cluster } = database;
   const { home, standby } = await database.untilInSync();
   const [before, sinceMs] = [await server(home), Date.now()];
-  const upgrade = await cluster.upgrade();
-  await cluster.untilStatus(/shop_pgdata.*could not take over.*not been verified[^]*upgrade/);
-  await Promise.all([upgrade(standby), upgrade(home)]);
+  await cluster.upgrade();
   await until('the pair is verified', async () =>
     /^Compared +equal /m.test(await cluster.must('volume', 'inspect', 'shop_pgdata')),
   );

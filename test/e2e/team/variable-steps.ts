@@ -1,7 +1,6 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { releases, unpackRelease } from '../../lib/releases.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
 
@@ -37,20 +36,16 @@ export function variableSteps(cluster: Cluster): void {
   beforeAll(() => prepare(cluster, address()));
   afterAll(() => cluster.run('shoal stack rm --yes visits'));
 
-  test.each(['../older/cli/shoal', 'shoal'])(
-    'after a deploy by %s, a clone without .env changes nothing',
-    async (program) => {
-      await cluster.must(`${program} deploy`, 'laptop');
-      first = await containers();
-      expect(first).toHaveLength(2);
-      for (const line of ['shoal deploy', 'shoal deploy --yes', 'shoal compose up -d --yes'])
-        expect(await cluster.refusal(inCi(line), 'clone')).toMatch(
-          /unset\/DB_PASSWORD.*unset\/SMTP_HOST.*nothing was changed/s,
-        );
-      expect(await containers()).toEqual(first);
-    },
-    120_000,
-  );
+  test('after a deploy, a clone without .env changes nothing', async () => {
+    await cluster.must('shoal deploy', 'laptop');
+    first = await containers();
+    expect(first).toHaveLength(2);
+    for (const line of ['shoal deploy', 'shoal deploy --yes', 'shoal compose up -d --yes'])
+      expect(await cluster.refusal(inCi(line), 'clone')).toMatch(
+        /unset\/DB_PASSWORD.*unset\/SMTP_HOST.*nothing was changed/s,
+      );
+    expect(await containers()).toEqual(first);
+  }, 120_000);
 
   test('with stored variables, the clone deploys and restarts nothing', async () => {
     await cluster.must('shoal env import', 'laptop');
@@ -60,9 +55,6 @@ export function variableSteps(cluster: Cluster): void {
     expect(await cluster.must(inCi('shoal compose config'), 'clone')).toContain('SMTP_HOST: mail');
     expect(await cluster.must(inCi('shoal compose run --rm db env </dev/null'), 'clone')).toContain(
       `PASSWORD=${password}\n`,
-    );
-    expect(await cluster.refusal('../older/cli/shoal deploy', 'laptop')).toContain(
-      'this client would ignore',
     );
   }, 120_000);
 
@@ -166,11 +158,7 @@ async function prepare(cluster: Cluster, address: string): Promise<void> {
       await cluster.bed.host(1).dockerOfEngine('tag', busyboxImage, name);
     },
   });
-  for (const folder of ['laptop', 'older']) await mkdir(cluster.path(folder));
-  unpackRelease(
-    releases.find(({ level }) => level === 4),
-    cluster.path('older'),
-  );
+  await mkdir(cluster.path('laptop'));
   for (const [name, text] of Object.entries(files))
     await writeFile(cluster.path(`laptop/${name}`), text);
   await cluster.must(

@@ -1,4 +1,4 @@
-// Real daemons of the first release and of this version on the loopback: certificates in a mixed cluster, and an upgrade after expiry.
+// Real daemons on the loopback renew the certificates that the first release has stored, also after their expiry.
 import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,8 +27,7 @@ function remainingDays(node: MemberDaemon): number {
   return Math.round((validToDate.getTime() - Date.now()) / 1000 / daySeconds);
 }
 
-async function restart(node: MemberDaemon, program: string): Promise<void> {
-  await node.end('SIGKILL');
+async function start(node: MemberDaemon, program: string): Promise<void> {
   node.program = program;
   await node.start();
 }
@@ -36,41 +35,29 @@ async function restart(node: MemberDaemon, program: string): Promise<void> {
 test.runIf(hasRelease(release))(
   'certificates of the first release renew, and its nodes keep working',
   async () => {
-    const old = releasedProgram();
-    using past = new ShiftedClock(-80 * daySeconds, old);
+    using past = new ShiftedClock(-80 * daySeconds, releasedProgram());
     await using one = await MemberDaemon.start('one', '127.0.0.81:24880', past.program);
     await using two = await MemberDaemon.start('two', '127.0.0.82:24880', past.program);
-    await using late = await MemberDaemon.start('late', '127.0.0.83:24880', old);
-    const untilReady = async (count: number): Promise<void> => {
-      await one.until(`${count} nodes are ready`, async () => {
-        const rows = [...(await one.nodes()).values()];
-        return rows.filter(({ Status }) => Status.State === 'ready').length === count;
-      });
-    };
+    await using late = await MemberDaemon.start('late', '127.0.0.83:24880', past.program);
+    const nodes = [one, two, late];
+    const stopAll = () => Promise.all(nodes.map((node) => node.end('SIGKILL')));
     await one.init();
-    await two.join([one.address], (await one.tokens()).Worker);
-    await untilReady(2);
+    for (const node of [two, late]) await node.join([one.address], (await one.tokens()).Worker);
+    await one.until('all nodes are ready', async () => {
+      const rows = [...(await one.nodes()).values()];
+      return rows.filter(({ Status }) => Status.State === 'ready').length === nodes.length;
+    });
 
-    // A worker of this version renews its certificate at a manager of the first release.
-    await restart(one, old);
-    await restart(two, shoalProgram);
-    await two.until('it renews', async () => remainingDays(two) === 90);
+    await stopAll();
+    for (const node of [two, one]) await start(node, shoalProgram);
+    for (const node of [two, one])
+      await node.until('it renews', async () => remainingDays(node) === 90);
 
-    // An old worker joins a new manager, and gets a certificate that outlasts a short expiry.
-    await restart(one, shoalProgram);
-    await one.until('it renews', async () => remainingDays(one) === 90);
-    expect(await one.shoal('ca', '--cert-expiry', '24h')).toMatchObject({ code: 0 });
-    const token = (await one.shoal('join-token', '--rotate', '-q', 'worker')).stdout.trim();
-    expect(await late.join([one.address], token)).toMatchObject({ status: 200 });
-    await untilReady(3);
-    await two.until('it follows the expiry', async () => remainingDays(two) === 1);
-    expect(remainingDays(late)).toBe(90);
-    expect((await one.shoal('ca', '--rotate')).stderr).toContain('upgrade or remove late');
-
-    // The old worker is upgraded only after its certificate has expired.
-    using future = new ShiftedClock(100 * daySeconds);
-    await Promise.all([one, two, late].map((node) => restart(node, future.program)));
-    await late.until('it gets a certificate', async () => remainingDays(late) === 101);
+    // The last worker is upgraded only after its certificate has expired.
+    await stopAll();
+    using future = new ShiftedClock(30 * daySeconds);
+    await Promise.all(nodes.map((node) => start(node, future.program)));
+    await late.until('it gets a certificate', async () => remainingDays(late) === 120);
     await late.until(
       'it has a session',
       async () => (await late.swarm()).LocalNodeState === 'active',

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { expect, test } from 'vitest';
 
+import { outputOf, runCommand } from '../../e2e/lib/clients.ts';
 import { releases, unpackRelease } from '../../lib/releases.ts';
 import { daySeconds, ShiftedClock } from '../lib/shifted-clock.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
@@ -149,14 +150,16 @@ test(
       releases.find(({ level }) => level === 4),
       directory.path,
     );
-    using old = new ShiftedClock(0, join(directory.path, 'cli', 'shoal'));
+    const program = join(directory.path, 'cli', 'shoal');
+    using old = new ShiftedClock(0, program);
     using current = new ShiftedClock();
     await using node = await MemberDaemon.start('one', '127.0.0.177:24970', old.program);
     await node.init();
     await addCronJob(node);
     const location = join(node.directory, 'backups');
     mkdirSync(location);
-    await shoal(node, 'volume', 'repository', 'set', location, '--cluster-schedule', '* * * * *');
+    const set = ['volume', 'repository', 'set', location, '--cluster-schedule', '* * * * *'];
+    outputOf(await runCommand([program, ...set], { SHOAL_HOST: `unix://${node.socketPath}` }));
     const lastBackup = async () => (await get(node, '/shoal/backup/cluster')).Last;
     const { CreatedAt } = await get(node, '/services/tick');
     for (const seconds of [yearSeconds, 0]) {

@@ -1,7 +1,5 @@
 // Runs event publishers over stores that apply the same entries, against a real nats-server. The
 // publishers' clock runs fast, so that their delays pass quickly.
-import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import { connect, nanos, RetentionPolicy } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
@@ -20,7 +18,6 @@ import {
 } from '../../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../../proto/gen/specs.ts';
 import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
-import { releases, unpackRelease } from '../../../../lib/releases.ts';
 import { freePort } from '../../../../lib/sockets.ts';
 import { putValue, StoreFixture } from '../../../../lib/manager/store-fixture.ts';
 import { NatsServer, type PublishedEvent } from '../../../lib/nats-server.ts';
@@ -48,12 +45,11 @@ class TestManager {
     convert = clusterEvents,
     clock = fast,
     url = nats.url,
-    Broker = NatsBroker,
   } = {}) {
     const settings = parseDaemonConfig(['--nats-url', url, ...flags], {}).nats;
     invariant(settings !== undefined, 'the URL is given');
     this.publisher = new EventPublisher({
-      broker: new Broker(settings, real),
+      broker: new NatsBroker(settings, real),
       store: this.fixture.store,
       describe: convert,
       isFounder: managers.length === 0,
@@ -394,20 +390,5 @@ describe('with three servers', { tags: ['long'] }, () => {
     for (const manager of [new TestManager(), new TestManager()]) manager.run('leader');
     await expectStream(['c1'], 'OWN');
     expect(await shareStream()).toBe(0);
-  });
-
-  test('a manager of 0.2.0 and a current one store each event once', async () => {
-    // The batches of 0.2.0 would make a current server disable a replicated stream.
-    await addStream({ ...config, num_replicas: 1 });
-    const directory = join(nats.directory, 'release');
-    await mkdir(directory);
-    const release = releases.find(({ version }) => version === '0.2.0');
-    invariant(release !== undefined, '0.2.0 is a release');
-    unpackRelease(release, directory);
-    const old = await import(join(directory, 'manager/events/nats/broker.ts'));
-    for (const manager of [new TestManager({ Broker: old.NatsBroker }), new TestManager()])
-      manager.run('leader');
-    await expectStream(['c1'], 'OWN');
-    expect(await shareStream()).toBeGreaterThan(0);
   });
 });
