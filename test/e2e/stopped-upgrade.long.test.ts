@@ -56,7 +56,9 @@ describe('a cluster of 0.3.0 with databases', limit, () => {
 
   test('a worker left on 0.3.0 is refused, and its database starts nowhere else', async () => {
     const log = () => readFile(late.node.logPath, 'utf8');
-    await expect.poll(log, patience).toMatch(/0\.7\.0.*stop|stop.*0\.7\.0/i);
+    await expect
+      .poll(log, patience)
+      .toMatch(/upgrade every node to 0\.7\.0 first, or stop the daemons/);
     const state = () => cluster.must(`docker node inspect -f '{{.Status.State}}' ${late.name}`);
     await expect.poll(state, patience).toBe('down');
     // The orchestrator replaces the tasks of any other down node within this time.

@@ -1,17 +1,15 @@
-// An upgraded node reports its whole description at any cluster level, so older managers store fields that they do not know.
-// Shows that the code of each release computes the same checksum and state hash for them as this version.
+// An upgraded node reports its whole description at any cluster level, so managers of the last release store fields that they do not know.
+// Shows that the code of that release computes the same checksum and state hash for them as this version.
 import { execFileSync } from 'node:child_process';
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { featureLevel } from '../../../manager/store/levels.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
 import { Store } from '../../../manager/store/store.ts';
 import { newNode, newNodeStatus, type NodeDescription } from '../../../proto/gen/objects.ts';
-import { standbyReportFor } from '../../../worker/agent/older-managers.ts';
 import { filledMessage } from '../../lib/contract.ts';
 import { hasRelease, releases, unpackRelease } from '../../lib/releases.ts';
 import { putValue, StoreFixture } from '../../lib/manager/store-fixture.ts';
@@ -25,18 +23,13 @@ const replay = `
     store.apply({ index: at + 1, term: 1, data: new Uint8Array(Buffer.from(hex, 'hex')) });
   console.log(JSON.stringify({ check: store.check, hash: stateHash(store) }));`;
 
-test.for(releases)(
+test.for(releases.slice(0, 1))(
   '$version agrees on a node description with every field',
   (release, { skip }) => {
     skip(!hasRelease(release), `the git history lacks commit ${release.commit}`);
     using folder = mkdtempDisposableSync(join(tmpdir(), 'shoal-release-'));
     const node = unpackRelease(release, folder.path);
-    const filled = filledMessage('NodeDescription') as unknown as NodeDescription;
-    const storesListeners = release.level >= featureLevel.hostListeners;
-    const description = {
-      ...filled,
-      standby: standbyReportFor({ storesListeners }, filled.standby),
-    };
+    const description = filledMessage('NodeDescription') as unknown as NodeDescription;
     const status = putValue('n1', { kind: 'nodeStatus', value: newNodeStatus({ description }) });
     const fixture = new StoreFixture();
     const log = [createOp({ kind: 'node', value: newNode({ id: 'n1' }) }), status].map((op) =>
