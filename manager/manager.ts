@@ -23,7 +23,7 @@ import type { ManagerParts } from './parts.ts';
 import type { SetRequest } from './proposer/port.ts';
 import { leaderlessMs, type GroupMessage } from './proposer/proposer.ts';
 import { droppedError } from './proposer/submit.ts';
-import { raiseToFloor } from './membership/raise-to-floor.ts';
+import { raiseToFloor } from './leader/raise-to-floor.ts';
 import { managersOf } from './rpc/peer-managers.ts';
 import type { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';

@@ -1,7 +1,7 @@
 import { floorLevel } from '../../common/pure/feature-levels.ts';
-import { catchUp } from '../leader/jobs.ts';
-import { LeaderWriter, type LeaderWriterParts } from '../leader/leader-writer.ts';
-import { levelChange } from './plan-level.ts';
+import { catchUp } from './jobs.ts';
+import { LeaderWriter, type LeaderWriterParts } from './leader-writer.ts';
+import { levelChange } from '../membership/plan-level.ts';
 
 /**
  * Raises a stored level that is below the floor, as the leader's first write. The controllers
