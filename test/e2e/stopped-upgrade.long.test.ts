@@ -2,7 +2,7 @@
 // The steps of one release share the hosts and run in order. `-t 0.3.0` selects one release.
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 
 import { packageVersion } from '../../common/platform/package-version.ts';
 import { loadPostgresVolumeImage } from '../integration/lib/database-images.ts';
@@ -15,9 +15,7 @@ import { outputOf, runCommand } from './lib/clients.ts';
 import { Cluster, patience } from './lib/project-cluster.ts';
 import { startUpgraded, upgradeStopped } from './lib/stopped-upgrade.ts';
 
-const limit = { timeout: 300_000 };
-
-describe('a cluster of 0.3.0 with databases', limit, () => {
+describe('a cluster of 0.3.0 with databases', () => {
   const release = releases.find(({ level }) => level === 3);
   const cluster = new Cluster({ postgres: loadPostgresVolumeImage }, release, { workers: 2 });
   const databases = ['shop_db', 'shop_audit'];
@@ -34,7 +32,9 @@ describe('a cluster of 0.3.0 with databases', limit, () => {
       expect(await cluster.exec(service, `psql -XAtqc '${sql}'`)).toBe(rows.join('\n'));
   }
 
-  beforeAll(async () => {
+  stopOnFailure(cluster);
+
+  test('the old release runs the databases and the route', async () => {
     await deployShop(cluster);
     for (const service of databases)
       await expect.poll(() => cluster.exec(service, 'pg_isready'), patience).toContain('accepting');
@@ -43,8 +43,7 @@ describe('a cluster of 0.3.0 with databases', limit, () => {
     await cluster.must('docker node update --availability active n4');
     await expectRoute(cluster, 'shop.test', cluster.bed.hosts);
     before = await containersOf(cluster);
-  }, limit.timeout);
-  logOnFailure(cluster);
+  });
 
   test('no container restarts, the rows stay, and the route answers', async () => {
     const upgraded = cluster.bed.hosts.filter((host) => host !== late);
@@ -97,7 +96,7 @@ describe('a cluster of 0.3.0 with databases', limit, () => {
   });
 });
 
-describe('a cluster of 0.1.0', limit, () => {
+describe('a cluster of 0.1.0', () => {
   const cluster = new Cluster({}, releases.at(-1), { workers: 1 });
   const create = (flags: string) =>
     cluster.must(`docker service create -d --no-resolve-image ${flags} ${cluster.bed.image}`);
@@ -106,14 +105,15 @@ describe('a cluster of 0.1.0', limit, () => {
     outputOf(await host.dockerOfEngine('network', 'ls', '-q', '--filter', 'name=ingress'));
   let before: unknown;
 
-  beforeAll(async () => {
+  stopOnFailure(cluster);
+
+  test('the old release runs a published service and one with a volume', async () => {
     await create('--name web --replicas 4 -p 8080:80');
     await expect.poll(() => cluster.containers('web'), patience).toHaveLength(4);
     await create('--name db --mount src=data,dst=/data');
     await cluster.container('db');
     before = await containersOf(cluster);
-  }, limit.timeout);
-  logOnFailure(cluster);
+  });
 
   test('no container restarts, and a node with the old ingress bridge answers from its own task', async () => {
     const bridges = () => Promise.all(cluster.bed.hosts.map(bridgeOf));
@@ -203,9 +203,13 @@ async function expectRoute(cluster: Cluster, site: string, hosts: readonly Host[
       .toMatchObject({ code: 0 });
 }
 
-function logOnFailure(cluster: Cluster): void {
-  beforeEach(({ onTestFailed }) => {
+/** Prints the cluster's state when a step fails, and skips the later steps. */
+function stopOnFailure(cluster: Cluster): void {
+  let hasFailed = false;
+  beforeEach(({ onTestFailed, skip }) => {
+    skip(hasFailed, 'an earlier step has failed');
     onTestFailed(async () => {
+      hasFailed = true;
       const line = 'shoal status; shoal node ls; docker service ps $(docker service ls -q)';
       console.log((await cluster.run(`set +e; ${line} --no-trunc`)).stdout);
     });
