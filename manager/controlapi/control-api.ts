@@ -117,8 +117,6 @@ import { timelineFor } from './scope/scoped-releases.ts';
 import { keepMachineChange } from './nodes/keep-machine.ts';
 import { VariableControl } from './variables/variable-control.ts';
 import { logGaps } from './services/log-gaps.ts';
-import { apiLabel } from '../../common/pure/labels.ts';
-import { checkFeatureLevel } from './validate/labels.ts';
 import { checkVersionStep } from './services/version-step.ts';
 import { surveyKeptLogs, type KeptQuery, type KeptSurvey } from './services/kept-logs.ts';
 
@@ -253,7 +251,6 @@ export class ControlApi implements ClusterApi {
     );
     const keyBefore = storedUnlockKey(proposer.view);
     await submitChange(this.#parts, context, (view) => {
-      if (spec.labels.has(apiLabel)) checkFeatureLevel(view, 'clusterApi', `${apiLabel} needs`);
       const change = updateClusterChange(requireCluster(view), version, spec);
       return withCaUpdate(change, view, { ...ca, spec, rotations, prepared });
     });

@@ -220,7 +220,7 @@ export class TreeKeeper implements TreeCopies {
     await this.#copying.run(row.id, copy, signal);
   }
 
-  /** Returns false if the other manager stores the archive. Throws if it is older than 0.6.0, or the base is not here. */
+  /** Returns false if the other manager stores the archive. Throws if the base of the patch is not here. */
   async #copyPatch(channel: RpcChannel, hash: string, signal: AbortSignal): Promise<boolean> {
     using stream = await this.#open(channel, `${hash} stored`, signal);
     const patch = await readAll(stream, maxTreeBytes);

@@ -30,7 +30,6 @@ import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 import { clusterSpecChange, requireCluster } from './cluster.ts';
 import { deadlines } from '../../deadlines.ts';
 import { hasAddress } from '../../specs/paths.ts';
@@ -146,7 +145,6 @@ function admit(
   };
   const range = reservedRanges.find((one) => contains(one));
   if (range !== undefined) throw refusal(`${address} lies in the reserved range ${range}`);
-  checkFeatureLevel(view, 'floatingAddresses', 'a floating address needs');
   const owner = view
     .nodes()
     .find((node) => node.status.address === address || hasAddress(node, address));

@@ -8,7 +8,6 @@ import type { Change } from '../../proposer/submit.ts';
 import { formerHeartbeatLabel } from '../../../common/pure/cluster-lock.ts';
 import { checkNewLabels } from '../validate/new-labels.ts';
 import { checkClusterSpec } from '../validate/cluster-spec.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 import { checkClusterName } from '../../../common/pure/cluster-name.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 
@@ -34,10 +33,9 @@ export function updateClusterChange(
   return clusterSpecChange(row, 'cluster update', value);
 }
 
-/** @throws ShoalError `invalidArgument`, `levelTooLow` */
+/** @throws ShoalError `invalidArgument` */
 export function renameClusterChange(view: StoreView, clusterName: string): Change<void> {
   checkClusterName(clusterName);
-  checkFeatureLevel(view, 'clusterNames', 'a name for the cluster needs');
   const row = requireCluster(view);
   const reason = reasonWith('cluster rename', clusterName);
   return clusterSpecChange(row, reason, { ...row.spec, clusterName });

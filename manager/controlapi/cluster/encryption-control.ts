@@ -9,7 +9,6 @@ import { encryptionStatus } from '../../mesh/status.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { meshOf } from '../../specs/mesh.ts';
 import type { StoreView } from '../../store/view.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 import { requireCluster } from './cluster.ts';
 
 interface EncryptionParts extends SubmitParts {
@@ -64,6 +63,5 @@ function stateFor(view: StoreView, wish: EncryptionWish, nowMs: number): MeshSta
       `cannot turn encryption ${wish}: ${obstacle.cause}. Nothing was changed: ${obstacle.remedy}${force}`,
     );
   }
-  checkFeatureLevel(view, 'encryptedMesh', 'encrypting all traffic needs');
   return next;
 }

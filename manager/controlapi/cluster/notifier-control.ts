@@ -19,7 +19,6 @@ import {
 } from '../../../proto/http/notifiers.ts';
 import { currentRow, stateWrite } from '../../reports/notify/state.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -78,8 +77,6 @@ export class NotifierControl implements NotifierApi {
   update(context: RequestContext, name: string, settings: NotifierSettings): Promise<void> {
     return submitChange(this.#parts, context, (view) => {
       const { id, spec, specVersion } = findNotifier(view, name);
-      if (!hasFeature(view, 'notifierUpdates'))
-        throw new ShoalError('levelTooLow', 'to change a notifier, upgrade all managers first');
       const facet = { ...homeOf.notifierSpec, key: id };
       return {
         reason: reasonAs('notifier', id, 'was updated'),

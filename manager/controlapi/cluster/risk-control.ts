@@ -17,7 +17,6 @@ import { readAcceptance } from '../../volumes/rules/acceptances.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 
 /** How many acceptances stay although their risk is absent, as it is while a service is stopped. */
 const dormantMax = 1000;
@@ -44,7 +43,6 @@ export class RiskControl implements RiskApi {
 
   async accept(context: RequestContext, refs: readonly string[]): Promise<readonly string[]> {
     await this.#parts.proposer.barrier(context.signal);
-    checkFeatureLevel(this.#view, 'risks', 'accepting a risk needs');
     const found = await this.#find(context.signal);
     const ids = select([...found.keys()], refs, 'risk');
     await this.#write(context, 'risk accept', ids, (id, isStored) => {

@@ -1,7 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { digestOf } from '../../../common/pure/image-reference.ts';
@@ -71,10 +70,7 @@ export async function keepImagesArchived(
 }
 
 function keepersOf(view: StoreView): readonly NodeRow[] {
-  return view
-    .nodes()
-    .filter((node) => node.status.description?.capabilities.includes(Capability.imageArchives))
-    .filter(isReporting);
+  return view.nodes().filter(isReporting);
 }
 
 /** A text that changes when a pass is due at once. */

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, keeperTag } from '../../../common/pure/image-reference.ts';
 import { newDescribeImageRequest, newListImagesRequest } from '../../../proto/gen/images.ts';
 import type {
@@ -14,7 +14,6 @@ import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';
 import { type Change, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { checkStackName } from '../../specs/stack.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { pushedVersion, versionsFor } from '../services/image.ts';
 import { buildPlatform } from './build-platform.ts';
@@ -53,7 +52,6 @@ export class BuildControl implements BuildApi {
   ): Promise<FoundBuild> {
     for (const key of Keys) checkKey(key);
     const view = await this.#viewFor(stack, signal);
-    const StoresKeys = hasFeature(view, 'buildKeys');
     const versions = versionsFor(view, Tag, { stack, scope });
     const found = versions.find(
       (one) => one.stack === stack && one.buildKeys.some((key) => Keys.includes(key)),
@@ -65,15 +63,13 @@ export class BuildControl implements BuildApi {
       ),
     );
     const isLost = versions.length > 0 && ![ID, Current].includes(own?.imageId);
-    return { ID, StoresKeys, NewestLost: isLost };
+    return { ID, StoresKeys: true, NewestLost: isLost };
   }
 
   async record(context: RequestContext, stack: string, record: BuildRecord): Promise<void> {
     const { Tag, ID, Key } = record;
     if (Key) checkKey(Key);
     const view = await this.#viewFor(stack, context.signal);
-    if (!hasFeature(view, 'buildKeys'))
-      throw refused('to store the keys of builds, upgrade all managers');
     const { role, scope } = context;
     const own = pushedVersion(view, Tag, { stack, scope, isBuilt: true });
     const hasKey = !Key || (own?.stack === stack && own.buildKeys.includes(Key));

@@ -2,7 +2,6 @@ import { imageStreams } from '../../../common/ports/engine-images.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 
 import { newPlatform } from '../../../proto/gen/specs.ts';
-import { nodeHasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { maxPushFanOut, obstacleOf, platformOf, platformText } from './image-copies.ts';
 import { holderOf } from './pushed-image.ts';
@@ -31,8 +30,7 @@ export async function copyEarly(
   const isAble = (node: NodeRow): boolean =>
     node !== source &&
     obstacleOf(node) === '' &&
-    platformOf(node) === platformText(newPlatform({ os, architecture })) &&
-    nodeHasFeature(node.status.description?.levelMax ?? 0, 'earlyLoads');
+    platformOf(node) === platformText(newPlatform({ os, architecture }));
   if (source === undefined) return;
   const request = new TextEncoder().encode(`${image} ${sourceId} ${holderOf(source).hostname}`);
   const copyTo = async ({ id: nodeId }: NodeRow): Promise<void> => {

@@ -37,7 +37,6 @@ import {
   askForNeed,
   copyImage,
   fetchOn,
-  mayNeedEngineIds,
   obstacleOf,
   platformOf,
   platformText,
@@ -174,8 +173,6 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     const view = await freshView(this.#parts, context);
     const pushed = { stack: search.stack, tag: checkedTag(search.image) };
     const rights = layerRights(view, context, pushed);
-    if (view.nodes().some(mayNeedEngineIds))
-      throw new ShoalError('notImplemented', 'a node of 0.2.0 takes only whole images');
     const Layers = digestsOf(search.layers);
     return { ...rights, ...earlierImage(view, context.scope, pushed), nodeId: search.from, Layers };
   }
@@ -203,7 +200,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     const source = findNode(view, from);
     const described = await this.#describe(source, { tag, reference: sourceId ?? tag }, signal);
     const { portableId, platform, sizeBytes } = described;
-    const imageId = (!view.nodes().some(mayNeedEngineIds) && portableId) || described.imageId;
+    const imageId = portableId || described.imageId;
     if (!view.nodes().some((node) => platformOf(node) === platformText(platform))) {
       throw invalid(
         `${tag} was built for ${platformText(platform)}, and no node has that platform`,

@@ -2,7 +2,6 @@ import { readerOf } from '../../../common/run/image-archive/tar.ts';
 import * as transfer from '../../../common/run/image-archive/layer-transfer.ts';
 import { imageStreams } from '../../../common/ports/engine-images.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { decodeUtf8, readUtf8 } from '../../../common/pure/utf8.ts';
@@ -46,18 +45,7 @@ export function platformOf({ status }: NodeRow): string {
 /** Why a node cannot take a copy now; empty if it can. */
 export function obstacleOf(node: NodeRow): string {
   if (holderOf(node).down) return 'the node is down';
-  const isAble = node.status.description?.capabilities.includes(Capability.images) === true;
-  return isAble ? '' : 'the node runs an older release of Shoal';
-}
-
-/** True for a node of 0.2.0 that may use the containerd image store (Engine 24 and later). It takes only images with that store's ids. */
-export function mayNeedEngineIds({ status: { description } }: NodeRow): boolean {
-  const { capabilities = [], engineVersion = '' } = description ?? {};
-  return (
-    capabilities.includes(Capability.images) &&
-    !capabilities.includes(Capability.imageStores) &&
-    Number.parseInt(engineVersion, 10) >= 24
-  );
+  return node.status.description === undefined ? 'the node has not connected yet' : '';
 }
 
 /** Has the planned nodes fetch an image, a few at a time. A reader that falls behind gets only each node's latest progress. */

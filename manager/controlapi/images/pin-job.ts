@@ -19,7 +19,6 @@ import { isMember, partsOf } from '../../specs/stack.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 import { fetchRequestOf, imageOf } from '../../specs/image-fetch.ts';
 import { pinKey, pinnedImage, pinOf } from '../../specs/image-pin.ts';
-import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
 import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
@@ -87,15 +86,6 @@ export class ImagePinner {
     if (clock.nowMs() < dueMs) return;
     const asked = replicasOf(proposer.view, service).filter(({ containerId }) => containerId);
     if (asked.length === 0) return;
-    const levels = asked.flatMap(
-      ({ nodeId }) => proposer.view.node(nodeId)?.status.description?.levelMax ?? [],
-    );
-    if (levels.some((level) => !nodeHasFeature(level, 'latePins'))) {
-      const spec = newImagePinSpec({
-        obstacle: 'a replica runs on a node with an older version of Shoal',
-      });
-      return await this.#writer.write((view) => pinWrite(view, service, spec), signal);
-    }
     const found = await unlessFailed(this.#find(service.current.spec, asked, signal), signal);
     this.#retries.set(service.current, {
       waitMs: Math.min(2 * waitMs, retryMsMax),
@@ -162,7 +152,7 @@ export class ImagePinner {
 
 /** True if a release has left the image without a digest. A tag that was set through Docker's API may be meant to move. */
 function isUnpinned(view: StoreView, spec: ServiceSpec): boolean {
-  if (!hasFeature(view, 'latePins') || digestOf(pinnedImage(view, spec)) !== '') return false;
+  if (digestOf(pinnedImage(view, spec)) !== '') return false;
   const released = deployedStack(view, spec)
     ?.releases.history.filter(({ state }) => state !== ReleaseState.releaseRolledBack)
     .flatMap((release) => partsOf(view, release))

@@ -5,7 +5,6 @@ import { isInScope } from '../../../common/pure/stack-scope.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { checkStackName, servicesOfStack } from '../../specs/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { usesForeign } from '../limits/references.ts';
 import { earlierImage } from './earlier-image.ts';
@@ -20,8 +19,7 @@ export function pushedFor(
   { stack, tag }: { readonly stack: string; readonly tag: string },
 ): Pick<ImageVersion, 'stack' | 'isConfined'> {
   if (stack !== '') checkStackName(stack);
-  if (scope === undefined)
-    return { stack: hasFeature(view, 'stackTokens') ? stack : '', isConfined: false };
+  if (scope === undefined) return { stack, isConfined: false };
   if (!isInScope(scope, stack))
     throw new ShoalError('permissionDenied', 'this token pushes images only for its own stacks');
   const privileged = servicesOfStack(view, stack).find(

@@ -10,8 +10,7 @@ import { deadlines } from '../../deadlines.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { lastPlaced } from '../../specs/succession.ts';
-import { nodeHasFeature } from '../../store/levels.ts';
-import type { NodeRow, TaskRow } from '../../store/rows.ts';
+import type { TaskRow } from '../../store/rows.ts';
 
 /** How long a node's answer about an image stands. A pruned copy is noticed after this time. */
 export const checkMs = 120_000;
@@ -99,8 +98,7 @@ export class SpareCopies {
   ): Promise<ImageOrigin | 'none' | undefined> {
     const { proposer, channelTo } = this.#parts;
     const node = proposer.view.node(asId(id));
-    if (node === undefined || silent.has(id) || healthOf(node) !== 'healthy' || !holdsSpares(node))
-      return undefined;
+    if (node === undefined || silent.has(id) || healthOf(node) !== 'healthy') return undefined;
     try {
       return await imageOriginsClient(channelTo(node.id)).readOrigin(
         newReadOriginRequest({ image: this.image, containerId }),
@@ -113,8 +111,4 @@ export class SpareCopies {
       return undefined;
     }
   }
-}
-
-export function holdsSpares({ status }: NodeRow): boolean {
-  return nodeHasFeature(status.description?.levelMax ?? 0, 'spareImages');
 }

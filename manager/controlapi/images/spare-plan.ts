@@ -5,7 +5,6 @@ import { spareNeeds, type SpareNeed } from '../../volumes/placement/spare-needs.
 import { deployedStack } from '../../specs/deployed.ts';
 import { pinnedImage } from '../../specs/image-pin.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -21,7 +20,7 @@ export interface SparePlan {
 /** Reads from the store which spare images the cluster needs now. The store may change between steps. */
 export function* planSpares(view: StoreView): Steps<SparePlan> {
   const plan = { needs: [] as SpareNeed[], users: new Map<string, TaskRow[]>(), size: 0 };
-  if (!hasFeature(view, 'spareImages') || view.nodes().length < 2 || isRestoring(view)) return plan;
+  if (view.nodes().length < 2 || isRestoring(view)) return plan;
   const planned = new Set<string>();
   for (const service of view.services()) {
     const tasks = view.tasksOfService(service.id).filter(isLive);

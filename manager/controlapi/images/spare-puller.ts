@@ -7,7 +7,7 @@ import { spareImagesClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { checkMs, holdsSpares, type CopiesParts, type SpareCopies } from './spare-copies.ts';
+import { checkMs, type CopiesParts, type SpareCopies } from './spare-copies.ts';
 import { runStep } from '../../leader/node-step.ts';
 
 const sixHoursMs = 21_600_000;
@@ -35,8 +35,7 @@ export class SparePuller {
 
   /** What keeps the node from pulling any image. */
   refusalOf(node: NodeRow): Wait | undefined {
-    if (holdsSpares(node)) return this.#current(node.id);
-    return { cause: `${nodeName(node)} runs an older version of Shoal`, untilMs: Infinity };
+    return this.#current(node.id);
   }
 
   waitOf(node: NodeRow, request: FetchImageRequest): Wait | undefined {

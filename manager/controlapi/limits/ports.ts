@@ -1,5 +1,4 @@
 // The ports that a stack token may publish: those that its stack has, those that are granted, and those that are free on every node.
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { isGranted } from '../../../common/pure/stack-scope.ts';
 import type { HostListener } from '../../../proto/gen/objects.ts';
@@ -69,8 +68,7 @@ async function askListeners(
   nodes: Nodes,
   node: NodeRow,
 ): Promise<readonly HostListener[] | undefined> {
-  if (isDown(node) || !node.status.description?.capabilities.includes(Capability.listeners))
-    return undefined;
+  if (isDown(node) || node.status.description === undefined) return undefined;
   const options = { signal: nodes.signal, deadlineMs: answerMs };
   try {
     const client = listenerReportsClient(nodes.channelTo(node.id));

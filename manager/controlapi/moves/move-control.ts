@@ -13,7 +13,6 @@ import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
 import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { freshView } from '../fresh-view.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 
 interface MoveParts extends SubmitParts {
   readonly ca: Pick<CaParts, 'clock'>;
@@ -60,7 +59,7 @@ export class MoveControl implements MoveApi {
  * Builds the change that stores the plans of a rebalance. A plan need not be current when it is
  * stored, because the rebalance decider checks each move again before it starts.
  *
- * @throws ShoalError `notFound`, `ambiguous`, `levelTooLow`
+ * @throws ShoalError `notFound`, `ambiguous`
  */
 export function* rebalanceChange(
   live: StoreView,
@@ -68,7 +67,6 @@ export function* rebalanceChange(
   wallMs: number,
 ): Steps<Change<RebalanceReport>> {
   const view = new PinnedView(live);
-  checkFeatureLevel(view, 'moves', 'a rebalance needs');
   const named = [...new Set(refs.map((ref) => findService(view, ref)))];
   // The store's time stands still while nothing changes.
   const clusterMs = Math.max(view.clusterMs, wallMs);

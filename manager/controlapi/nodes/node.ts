@@ -7,11 +7,10 @@ import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
-import { asksForReboot } from '../../specs/reboot.ts';
 import { nodeName } from '../../reports/timeline/names.ts';
 import { nodeUpdateReason, reasonWith } from '../../reports/timeline/reasons.ts';
 import { nodeBucket } from '../../store/buckets.ts';
-import { canManage, hasFeature, tooOldToManage } from '../../store/levels.ts';
+import { canManage, tooOldToManage } from '../../store/levels.ts';
 import { deleteOp, giveBack, homeOf, putOp, readBucket, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -91,8 +90,6 @@ export function updateNodeChange(
   if (row.specVersion !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
   checkSpecSize({ kind: 'node', bytes: encodeNodeSpec(spec).length, fields: 'Labels or Name' });
   checkNewLabels('node', spec.labels, row.spec.labels);
-  if (asksForReboot(spec) && !hasFeature(view, 'reboots'))
-    throw new ShoalError('levelTooLow', 'upgrade all managers to drain a node for a reboot');
   // Cancelling the demotion would leave the node in the Raft group with the log that the demotion
   // should discard.
   if (spec.role === NodeRole.manager && isLeavingManagers(view, row.id) && !isReachable(row)) {

@@ -5,7 +5,6 @@ import type { LeaderWriter } from '../../leader/leader-writer.ts';
 import { refuserOf } from '../../operations/ruling.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { isStored } from '../../releases/data-record.ts';
-import { nodeHasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { endSeedChange } from '../../trees/tree-changes.ts';
 import { copyOn, nodeName } from '../../volumes/rules/copies.ts';
@@ -109,8 +108,6 @@ async function expireCopy(
   const pairId = home?.nodeId === node.id ? (home.standby?.pairId ?? '') : '';
   if (details === undefined && pairId !== '') throw wait('it is not mounted');
   if (details === undefined) return true;
-  if (!nodeHasFeature(node.status.description?.levelMax ?? 0, 'previews'))
-    throw wait('it runs an older release of Shoal');
   if (details.previewId !== state.preview.id) return false;
   try {
     const request = newRemoveVolumeRequest({ name, pairId, onlyPreviewId: state.preview.id });

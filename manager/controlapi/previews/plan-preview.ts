@@ -10,7 +10,6 @@ import { isStored } from '../../releases/data-record.ts';
 import { isExpired, isVisiblePreview, previewView } from '../../releases/previews.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
 import { putReleases, readReleases, servicesOfStack } from '../../specs/stack.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { rememberedVolumes, whyOutlasts } from '../../volumes/rules/previews.ts';
@@ -52,10 +51,6 @@ export function nextPreview(
 }
 
 function checkNew(view: StoreView, name: string, releases: number): void {
-  if (!hasFeature(view, 'previews')) {
-    const text = '--expires needs a newer version of Shoal on every manager: upgrade all managers';
-    throw new ShoalError('levelTooLow', text);
-  }
   if (releases + servicesOfStack(view, name).length === 0) return;
   throw invalid(
     `the stack ${name} exists, and only a new stack can become a preview: choose another name, or leave out --expires`,

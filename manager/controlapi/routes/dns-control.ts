@@ -15,7 +15,6 @@ import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/sub
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { deleteOp } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 
 const zonesMax = 100;
 
@@ -50,7 +49,6 @@ export class DnsControl implements DnsProviderApi {
     const [Zone, dnsProvider] = [canonicalZone(zone), canonicalProvider(given)];
     const problem = await this.#parts.certificates?.lego.problemWith(dnsProvider, context.signal);
     return await submitChange(this.#parts, context, (view) => {
-      checkFeatureLevel(view, 'dnsChallenges', 'DNS providers need');
       if (problem !== undefined) throw invalid(`this manager cannot use the provider: ${problem}`);
       if (dnsZones(view).filter(({ name }) => name !== Zone).length >= zonesMax) {
         const message = `${zonesMax} zones have a DNS provider, which is the limit: remove one first`;

@@ -10,8 +10,6 @@ import type { Change } from '../../proposer/submit.ts';
 import { servicesOfStack } from '../../specs/stack.ts';
 import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
-import { checkNodesHaveRules } from './older-nodes.ts';
 
 /** An entry outlasts its stack, so their number needs a limit of its own. */
 const maxStacks = 1000;
@@ -39,13 +37,12 @@ export function endMaintenance(view: StoreView, stack: string): Change<void> | u
   return view.row(Table.maintenances, stack) && maintenanceChange(view, stack, { Enabled: false });
 }
 
-/** @throws ShoalError `notFound`, `invalidArgument`, `limitExceeded`, `levelTooLow`, `failedPrecondition` */
+/** @throws ShoalError `notFound`, `invalidArgument`, `limitExceeded` */
 export function maintenanceChange(
   view: StoreView,
   id: string,
   change: MaintenanceChange,
 ): Change<void> {
-  checkFeatureLevel(view, 'routeRules', 'maintenance needs');
   const row = view.row(Table.maintenances, id);
   if (row === undefined && !hasRoutes(view, id))
     throw new ShoalError('notFound', `there is no stack ${id} with an HTTP route`);
@@ -60,7 +57,6 @@ export function maintenanceChange(
     const ops = row ? [deleteOp(Table.maintenances, id)] : [];
     return { ...base, reason: reasonAs('maintenanceOff', id), ops };
   }
-  checkNodesHaveRules(view, 'maintenance');
   if (row === undefined && view.rows(Table.maintenances).length >= maxStacks)
     throw new ShoalError('limitExceeded', `at most ${maxStacks} stacks can be in maintenance`);
   const spec = specOf(change);

@@ -2,7 +2,6 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { RouteApi, RouteSettingsChange } from '../../../proto/ports/route-api.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
 import { newReportRouteRequest, type NodeRouteReport } from '../../../proto/gen/routes.ts';
@@ -21,7 +20,6 @@ import { routeSettingsOf, withDefaultPorts } from '../../specs/routes.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { requireCluster } from '../cluster/cluster.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 import type { TrafficView } from '../../traffic/traffic-view.ts';
 import { DnsControl } from './dns-control.ts';
 import { recentTraffic } from './recent-traffic.ts';
@@ -137,8 +135,6 @@ export class RouteControl implements RouteApi {
 
   async #ask({ id, status }: NodeRow, serviceId: string, signal: AbortSignal): Promise<NodeAnswer> {
     const node = `node ${status.description?.hostname || id}`;
-    if (status.description?.capabilities.includes(Capability.labels) === false)
-      return { problems: [`${node} serves no routes: upgrade Shoal there`] };
     try {
       const report = await routeReportsClient(this.#channelTo(id)).reportRoute(
         newReportRouteRequest({ serviceId }),
@@ -153,18 +149,11 @@ export class RouteControl implements RouteApi {
 }
 
 function settingsChange(view: StoreView, changed: Partial<RouteSettings>): Change<RouteSettings> {
-  checkFeatureLevel(view, 'routes', 'route settings need');
   const cluster = requireCluster(view);
   const routes = { ...(cluster.spec.routes ?? newRouteSettings()), ...changed };
   const settings = withDefaultPorts(routes);
   checkRouteSettings(settings);
   checkTrustedServices(view, settings.trustedServices);
-  if (settings.proxyProtocolFrom.length + settings.clientConnections > 0)
-    checkFeatureLevel(
-      view,
-      'routeGuards',
-      'the PROXY protocol and the limit of client connections need',
-    );
   const { reads, claims } = guardRouteSettings(view, settings);
   const facet = { table: Table.clusters, key: cluster.id, facet: Facet.spec };
   return {

@@ -8,7 +8,6 @@ import { Facet, Table } from '../../../proto/gen/objects.ts';
 import { PortProtocol, type RouteSettings, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { ingressNetwork } from '../../allocator/attachments.ts';
 import { portSpace } from '../../allocator/spaces.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { giveBack, readOf, take } from '../../store/ops.ts';
 import { routeSettingsOf, portsOfRoutes } from '../../specs/routes.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -31,7 +30,7 @@ const tcpSpace = portSpace(PortProtocol.tcp);
  */
 export function guardPublishedPorts(view: StoreView, { id, before, after }: SpecChange): Read[] {
   const added = tcpPorts(after).difference(tcpPorts(before));
-  if (added.size === 0 || !hasFeature(view, 'routes')) return [];
+  if (added.size === 0) return [];
   checkNoPairPort(view, added);
   const settings = routeSettingsOf(view);
   const shared = [settings.httpPort, settings.httpsPort].filter((port) => added.has(port));

@@ -1,4 +1,3 @@
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { LoginLabel, GuardLabel } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
@@ -21,7 +20,6 @@ import { routeOwner, routeSettingsOf } from '../../specs/routes.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { dormantLabelWarning } from '../validate/dormant-labels.ts';
-import { olderNodeWarnings, nodesWithout } from './older-nodes.ts';
 import { listedPorts, routesOf, maintenanceOfRoute } from '../../../common/pure/service-routes.ts';
 import { labelsByRoute } from '../../../common/pure/route-names.ts';
 
@@ -87,7 +85,6 @@ export function routeSummary(
       ...(outage ? [`${outage}: requests get 503`] : []),
       ...(route.guards ? [] : guardLabelsOf(labels).map(dormantLabelWarning)),
       ...guardProblems(view, route),
-      ...olderNodeWarnings(view, row.current.spec),
       ...certificateProblems(Certificates),
     ],
     URLs: routeUrls(route, routeSettingsOf(view)),
@@ -101,20 +98,9 @@ function guardTexts({ guards }: HttpRoute, labels: ReadonlyMap<string, string>):
 }
 
 function guardProblems(view: StoreView, { guards }: HttpRoute): string[] {
-  if (guards === undefined && routeSettingsOf(view).proxyProtocolFrom.length === 0) return [];
-  const lacks =
-    guards === undefined
-      ? 'cannot read the PROXY protocol'
-      : 'cannot enforce guards and answers 503';
-  const problems = nodesWithout(view, Capability.routeGuards).map(
-    (node) => `node ${node} ${lacks}: upgrade Shoal there`,
-  );
   // An automatic rollback can restore a route whose secret is gone.
-  if (guards?.authSecretId && view.row(Table.secrets, guards.authSecretId) === undefined)
-    problems.push(
-      `secret ${guards.authSecret} of ${GuardLabel.auth} was removed: requests get 503`,
-    );
-  return problems;
+  if (!guards?.authSecretId || view.row(Table.secrets, guards.authSecretId)) return [];
+  return [`secret ${guards.authSecret} of ${GuardLabel.auth} was removed: requests get 503`];
 }
 
 /** Leaves out the hosts that only redirect. */

@@ -4,23 +4,19 @@ import { attachmentsOf } from '../../allocator/attachments.ts';
 import { routeSettingsOf } from '../../specs/routes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../services/service.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
-import { checkNodesHaveRules } from './older-nodes.ts';
 
 const maxTrustedServices = 32;
 
 /**
  * Checks the services that become trusted proxies. One that is trusted already passes, even if it is removed for now.
  *
- * @throws ShoalError `invalidArgument`, `levelTooLow`, `failedPrecondition`
+ * @throws ShoalError `invalidArgument`
  */
 export function checkTrustedServices(view: StoreView, names: readonly string[]): void {
   if (names.length > maxTrustedServices)
     refuseInput(`at most ${maxTrustedServices} services can be trusted proxies`);
   const known = routeSettingsOf(view).trustedServices;
   for (const name of names.filter((one) => !known.includes(one))) {
-    checkFeatureLevel(view, 'routeRules', 'a service as a trusted proxy needs');
-    checkNodesHaveRules(view, 'a service as a trusted proxy');
     const subject = `invalid trusted proxy ${JSON.stringify(`service:${name.slice(0, 100)}`)}`;
     const spec = serviceNamed(view, name)?.current.spec;
     if (spec?.name !== name)

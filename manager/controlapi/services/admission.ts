@@ -3,9 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceId } from '../../../common/pure/ids.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hashesOf } from '../../volumes/rules/file-trees.ts';
-import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import type { SecretCertificates } from '../../https/secret-certificate.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceUpdateReason } from '../../reports/timeline/reasons.ts';
@@ -54,7 +52,6 @@ import { admitStandbys } from './standbys.ts';
 import { admitData } from './data.ts';
 import { withIsolation } from './isolation.ts';
 import { forcedPinWarnings, unpinOps } from '../../specs/image-pin.ts';
-import { olderNodeWarnings, proxyRestartWarnings } from '../routes/older-nodes.ts';
 import { keepingPortsClosed } from '../../specs/private-ports.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
@@ -110,7 +107,7 @@ export function admitService(
   const { spec, claims: vipClaims } = resolveFixedVips(view, id, authored);
   if (!isBack && parts.role === 'admin' && parts.isImagePending !== true)
     checkImageTrusted(view, request.spec, spec);
-  if (!isBack && hasFeature(view, 'stackTokens')) checkVolumesApart(view, spec, before);
+  if (!isBack) checkVolumesApart(view, spec, before);
   if (isAlone && !isBack) checkNoFork(view, spec);
   if (!isBack) checkNewServiceLabels(spec, parts.labelledLike ?? before);
   if (isAlone && row) checkContainersKept(view, row, spec, isBack);
@@ -139,8 +136,6 @@ export function admitService(
       // A plan names them itself.
       ...(parts.declaresPolicy === undefined ? dormantLabelsOf(spec).map(dormantLabelWarning) : []),
       ...kept.map((guards) => `the rollback keeps ${guards}`),
-      ...olderNodeWarnings(view, spec),
-      ...proxyRestartWarnings(view, spec),
       ...shareWarnings(view, spec),
       ...portAddressWarnings(view, spec),
       ...volumeWarnings(spec, pendingReplicaWarning(view, spec)),
@@ -155,9 +150,7 @@ export function admitService(
       spec.fixedVips.size > 0 ||
       spec.route !== undefined ||
       hasDependencies(spec) ||
-      (row
-        ? spec.volumes !== undefined
-        : !hasFeature(view, 'volumes') && localMountsOf(spec).length > 0),
+      (row !== undefined && spec.volumes !== undefined),
   };
   // As in an automatic rollback, the retention that is stored with the volumes stays.
   if (request.kind === 'restore') return { ...change, spec };
@@ -186,8 +179,7 @@ function subjectOf(
   if (row.current.version !== request.version)
     throw new ShoalError('outOfSequence', 'update out of sequence');
   if (request.kind === 'rollback') return { id: row.id, row, given: previousSpec(row) };
-  const applies = parts.appliesDormant === true && hasFeature(view, 'appliedLabels');
-  const known = applies ? withoutDormantLabels(row.current.spec) : row.current.spec;
+  const known = parts.appliesDormant ? withoutDormantLabels(row.current.spec) : row.current.spec;
   const base = { ...row, current: { ...row.current, spec: known } };
   return { id: row.id, row, known, given: completeSpec(view, request.spec, parts, base) };
 }
@@ -208,11 +200,9 @@ function completeSpec(
   checkRunnable(view, spec, current);
   checkLabels(spec, { level: view.level, current });
   checkCron(spec, { calendar, nowMs: view.clusterMs, current });
-  // Below its level, the networks are shown in the task template as before.
-  const hasLegacyNetworks = spec.hasLegacyNetworks && hasFeature(view, 'legacyNetworks');
   // Only a release knows the service's placement group.
   const group = declaresPolicy === undefined ? current?.group : spec.group;
-  const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks, group }, role, current);
+  const given = withOperatorVolumes({ ...spec, group }, role, current);
   const shipping = withTrees(view, given, { role, pendingTrees }, current);
   // The plan of a release has chosen the addresses.
   const bound = declaresPolicy === undefined ? keepingAddresses(view, shipping, current) : shipping;
@@ -220,11 +210,10 @@ function completeSpec(
   const barred = withBarredProxies(pinned, scope, current);
   const routed = withRoute(view, withHostOptions(barred, current), current);
   const scaled = withScaling(
-    view,
     withVolumeSettings(view, withShareLink(withShares(view, routed, current)), row),
     current,
   );
-  const declared = withDeclaredPolicy(view, scaled, current, declaresPolicy);
+  const declared = withDeclaredPolicy(scaled, current, declaresPolicy);
   const whole = withRollout(view, withStandbys(view, withIsolation(view, declared), current), row);
   checkLabelLevels(view, spec, current);
   return whole;

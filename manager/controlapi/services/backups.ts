@@ -4,7 +4,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { backupLabel, backupSettingsOf, optsOut } from '../../volumes/rules/backup-labels.ts';
+import { backupLabel, backupSettingsOf } from '../../volumes/rules/backup-labels.ts';
 import { backupRepository, promisedRetention, storedBackups } from '../../volumes/rules/backups.ts';
 import { declaredDumpPaths } from '../../volumes/rules/dump-scope.ts';
 import { isBound, mainSlotOf, mountPointsOf, usesOfNextTask } from '../../volumes/rules/mounts.ts';
@@ -16,7 +16,6 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { checkBackupLabels } from '../validate/backup-labels.ts';
-import { checkFeatureLevel, checkLabelLevel } from '../validate/labels.ts';
 
 interface BackupAdmission {
   readonly serviceId: string;
@@ -44,8 +43,6 @@ export function withBackups(
   if (settings === undefined) return change;
   const { keep } = settings;
   checkBackupLabels(spec, { calendar, nowMs: view.clusterMs });
-  if (optsOut(spec)) checkFeatureLevel(view, 'risks', `label ${BackupLabel.schedule}=none needs`);
-  if (declaredDumpPaths(spec) !== undefined) checkLabelLevel(view, dumpPathsLabel);
   const names = volumesOf(view, admission);
   const isSameLabel =
     backupLabel(spec, BackupLabel.keep) === backupLabel(before?.current.spec, BackupLabel.keep);

@@ -1,10 +1,8 @@
 import { ComposeLabel, isAllowedWord, labelValueError } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { hasTmpfsOptions } from '../../store/container-options.ts';
 import type { StoreView } from '../../store/view.ts';
 import { behaviourLabels } from '../../specs/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
-import { checkFeatureLevel, checkLabelLevel } from '../validate/labels.ts';
 import { withPortAddresses } from './port-addresses.ts';
 
 const containerName = /^[a-z\d][\w.-]{0,254}$/i;
@@ -28,9 +26,6 @@ export function withBehaviours(
         ? containerName.test(value)
         : isAllowedWord(name, value.toLowerCase());
     if (!isValid) throw labelValueError(name, value.slice(0, 100));
-    checkLabelLevel(view, name);
   }
-  if (hasTmpfsOptions(spec.task))
-    checkFeatureLevel(view, 'composeBehaviours', 'tmpfs options need');
-  return withPortAddresses(view, { ...spec, behaviours }, current);
+  return withPortAddresses(view, { ...spec, behaviours });
 }

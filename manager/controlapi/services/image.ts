@@ -55,7 +55,7 @@ export function pushedVersion(
   return versions.find(({ imageId }) => imageId === digest);
 }
 
-/** The newest version that is not another stack's build. Up to 0.5.0, an image that two stacks had built was recorded only for the first. */
+/** The newest version that is not another stack's build. A row stored by 0.5.0 or earlier names only the first of two stacks that built an image. */
 function ownVersion(view: StoreView, tag: string, user: ImageUser): ImageVersion | undefined {
   const [versions, { stack }] = [versionsFor(view, tag, user), user];
   const own = versions.filter((one) => one.stack === stack || one.stack === '');

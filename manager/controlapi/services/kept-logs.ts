@@ -6,7 +6,6 @@ import { newListKeptLogsRequest, type KeptLog } from '../../../proto/gen/logs.ts
 import { Table } from '../../../proto/gen/objects.ts';
 import { keptLogsClient } from '../../../proto/rpc/logs.ts';
 import type { KeptTask } from '../../agents/logbroker/log-reader.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { isDown } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -41,8 +40,7 @@ interface SurveyParts {
 
 export async function surveyKeptLogs(parts: SurveyParts, query: KeptQuery): Promise<KeptSurvey> {
   const [{ view }, { serviceIds, stack, names }] = [parts, query];
-  const nodes = hasFeature(view, 'keptLogs') ? view.nodes() : [];
-  const answers = await Promise.all(nodes.map((node) => listOn(parts, node, query)));
+  const answers = await Promise.all(view.nodes().map((node) => listOn(parts, node, query)));
   const isWanted = (log: KeptLog): boolean => {
     // A node may not have received the purge yet.
     if (log.specVersion <= (view.row(Table.logPurges, log.stack)?.spec.revision ?? -1))
@@ -83,9 +81,6 @@ async function listOn(
     return missing('the node keeps too many to list them');
   } catch (error) {
     if (signal.aborted || !isShoalError(error)) throw error;
-    const isOlder = error.code === 'notImplemented';
-    return missing(
-      isOlder ? 'the node runs an older release of Shoal' : 'the node did not respond',
-    );
+    return missing('the node did not respond');
   }
 }

@@ -1,19 +1,15 @@
 import type { ApiRole } from '../../../common/pure/api-roles.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { hasFeature } from '../../store/levels.ts';
-import type { StoreView } from '../../store/view.ts';
 
 /**
  * Records the volumes that an operator's spec mounts. An admin's update keeps the record of each mount that stays without a driver or
  * options, so that scaling or restarting the service does not give the operator's container a host path.
  */
 export function withOperatorVolumes(
-  view: StoreView,
   spec: ServiceSpec,
   role: ApiRole | undefined,
   current: ServiceSpec | undefined,
 ): ServiceSpec {
-  if (!hasFeature(view, 'volumes')) return spec;
   const operatorVolumes = (spec.task?.container?.mounts ?? [])
     .filter(({ type, source }) => type === MountType.volume && source !== '')
     .filter(({ volumeDriver }) => volumeDriver === '' || volumeDriver === 'local')

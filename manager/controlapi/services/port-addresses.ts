@@ -1,5 +1,3 @@
-import { Capability } from '../../../common/pure/capabilities.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
 import { ComposeLabel, labelValueError } from '../../../common/pure/labels.ts';
 import {
   clusterOnly,
@@ -21,7 +19,6 @@ import {
 } from '../../specs/port-addresses.ts';
 import { hostModeAddresses, hostModeRefusal, isFloating } from '../../specs/floating.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
 
 const label = ComposeLabel.portAddresses;
@@ -46,13 +43,9 @@ export function keepingAddresses(
 /**
  * Checks `shoal.ports.address`, and applies it to the ports.
  *
- * @throws ShoalError `invalidSpec {field}`; `levelTooLow` while a node cannot serve such a port
+ * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
  */
-export function withPortAddresses(
-  view: StoreView,
-  given: ServiceSpec,
-  current?: ServiceSpec,
-): ServiceSpec {
+export function withPortAddresses(view: StoreView, given: ServiceSpec): ServiceSpec {
   const entries = addressEntries(given.behaviours);
   for (const text of entries) {
     const entry = parsePortAddress(text);
@@ -62,8 +55,6 @@ export function withPortAddresses(
     if ([everyAddress, clusterOnly].includes(entry.address))
       checkFeatureLevel(view, 'privatePorts', `label ${label}: ${entry.address} needs`);
   }
-  if (entries.length > 0 && given.behaviours.get(label) !== current?.behaviours.get(label))
-    checkNodes(view);
   for (const port of portsOf(given)) {
     const named = namedAddresses(given.behaviours, port);
     const limit = `a port has at most ${addressesPerPortMax} addresses, or ${everyAddress} alone`;
@@ -89,15 +80,4 @@ export function portAddressWarnings(view: StoreView, spec: ServiceSpec): readonl
 
 function namesPort(entry: string, spec: ServiceSpec): boolean {
   return portsOf(spec).some((port) => isEntryOf(parsePortAddress(entry), port));
-}
-
-function checkNodes(view: StoreView): void {
-  const old = view
-    .nodes()
-    .find(({ status }) => status.description?.capabilities.includes(Capability.compose) === false);
-  if (old === undefined) return;
-  throw new ShoalError(
-    'levelTooLow',
-    `label ${label} needs a newer version of Shoal on every node: upgrade or remove the node ${nodeNameOf(view, old.id)}, then try again`,
-  );
 }

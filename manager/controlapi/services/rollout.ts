@@ -14,13 +14,12 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { keepsLabels } from '../validate/dormant-labels.ts';
-import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
 
 /**
  * Sets a spec's rollout settings from its `shoal.update.*` labels. Labels that an older release stored stay without effect until one changes.
  *
  * @param spec has its route and its volume settings
- * @throws ShoalError `invalidSpec {field}`, `levelTooLow`, `failedPrecondition`
+ * @throws ShoalError `invalidSpec {field}`, `failedPrecondition`
  */
 export function withRollout(view: StoreView, spec: ServiceSpec, row?: ServiceRow): ServiceSpec {
   if (row !== undefined) checkOpenCanary(row, spec);
@@ -29,8 +28,6 @@ export function withRollout(view: StoreView, spec: ServiceSpec, row?: ServiceRow
   const rollout = isSame ? current?.rollout : parseRolloutLabels(spec.labels);
   if (rollout === undefined) return { ...spec, rollout };
   const name = rollout.canaryShare > 0 ? RolloutLabel.canary : RolloutLabel.maxErrors;
-  checkLabelLevel(view, name);
-  checkDurationLevel(view, spec, RolloutLabel.canary);
   if (spec.route === undefined)
     throw labelError(`label ${name} needs an HTTP route: set ${RouteLabel.host}`);
   const obstacle = rollout.canaryShare > 0 ? obstacleToCanary(view, spec, current) : undefined;

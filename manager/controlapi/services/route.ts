@@ -6,19 +6,15 @@ import {
   labelError,
   ProbeLabel,
   RouteLabel,
-  RuleLabel,
-  timeoutLabel,
 } from '../../../common/pure/labels.ts';
 import { UnnamedTls, type HttpRoute, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { checkWildcards } from '../../https/dns-zones.ts';
-import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { parseRoutes, routeLabelsOf } from '../../specs/route-labels.ts';
 import {
   servedRoutes,
   routeSettingsOf,
   commonHosts,
-  dependsOnRules,
   routeClaims,
   routeOwner,
 } from '../../specs/routes.ts';
@@ -28,12 +24,9 @@ import { guardPublishedPorts, guardRoutePorts, type Guard } from '../routes/rout
 import { withSecretId } from '../routes/route-secret.ts';
 import { keepsLabels } from '../validate/dormant-labels.ts';
 import type { SpecChange } from './ports.ts';
-import { checkLabelLevel, checkDurationLevel, checkFeatureLevel } from '../validate/labels.ts';
 import { checkProbeLabel } from '../../specs/route-probe.ts';
-import { checkNodesHaveRules, checkNodesServe } from '../routes/older-nodes.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
 import { routeLabel, labelsByRoute, inRoute } from '../../../common/pure/route-names.ts';
-import { ruleLabelsOf } from '../../specs/rule-labels.ts';
 import { checkRedirectLoops } from '../../specs/redirect-loops.ts';
 import { isKeptRoute } from '../../specs/kept-guards.ts';
 import { stackOf } from '../../specs/stack.ts';
@@ -46,17 +39,14 @@ import { newLogins, loginService, loginFault } from '../../specs/forward-auth.ts
  * Labels that an older release stored are not checked and stay without effect until one of them changes, so such a service can be updated.
  *
  * @param current the spec that this one replaces, if any
- * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
+ * @throws ShoalError `invalidSpec {field}`
  */
 export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceSpec): ServiceSpec {
   for (const [name, labels] of labelsByRoute(spec.labels)) {
     const probe = labels.get(ProbeLabel.path);
     if (probe === undefined || keepsLabels([routeLabel(ProbeLabel.path, name)], spec, current))
       continue;
-    inRoute(name, () => {
-      checkProbeLabel(probe);
-      checkLabelLevel(view, ProbeLabel.path);
-    });
+    inRoute(name, () => checkProbeLabel(probe));
   }
   const isKept = current !== undefined && keepsLabels(routeLabelsOf(spec, current), spec, current);
   const routes = isKept ? routesOf(current) : parseRoutes(spec.labels);
@@ -89,25 +79,7 @@ function checkRoute(
   before: readonly HttpRoute[],
 ): void {
   if (isJobSpec(spec)) throw labelError(`label ${RouteLabel.host} cannot be used with a job`);
-  if (route.name !== '') checkFeatureLevel(view, 'namedRoutes', `label ${RouteLabel.host} needs`);
-  if (route.timeoutMs > 0) checkLabelLevel(view, timeoutLabel);
-  for (const name of [RouteLabel.host, ...guardLabelsOf(spec.labels)]) checkLabelLevel(view, name);
-  if (route.hosts.includes(defaultHost))
-    checkFeatureLevel(view, 'defaultRoute', `label ${RouteLabel.host}: a default route needs`);
   checkWildcards(view, route, before);
-  checkDurationLevel(view, spec, GuardLabel.rateLimit);
-  checkNodesServe(view, route, before);
-  // What the service has already passes, so that it can still be updated.
-  const isRuled = before.some(({ rules }) => rules !== undefined);
-  for (const rule of ruleLabelsOf(labelsByRoute(spec.labels).get(route.name) ?? new Map())) {
-    checkLabelLevel(view, rule);
-    if (!isRuled) checkNodesHaveRules(view, `label ${rule}`);
-  }
-  // An older node that has only ignored the service's rules would begin to answer 503.
-  if (dependsOnRules([route]) && !dependsOnRules(before)) {
-    const rule = route.guards?.forwardAuth ? LoginLabel.forwardAuth : RuleLabel.requestHeaders;
-    checkNodesHaveRules(view, `label ${rule}`);
-  }
 }
 
 /**

@@ -12,9 +12,7 @@ import { describeVolume } from '../../volumes/rules/policy.ts';
 import { parseScaleLabels } from '../../specs/scale-labels.ts';
 import { replicasOf, withReplicas } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
 import { keepsLabels } from '../validate/dormant-labels.ts';
-import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
 
 /**
  * Stores what the `shoal.scale.*` labels ask for beside the spec, which must have its route and its
@@ -24,19 +22,13 @@ import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
  * count that they were shown, which must not make the spec differ from the user's file.
  *
  * @param current the spec that this one replaces, if any
- * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
+ * @throws ShoalError `invalidSpec {field}`
  */
-export function withScaling(
-  view: StoreView,
-  spec: ServiceSpec,
-  current?: ServiceSpec,
-): ServiceSpec {
+export function withScaling(spec: ServiceSpec, current?: ServiceSpec): ServiceSpec {
   const isOff =
     current?.scaling === undefined && keepsLabels(Object.values(ScaleLabel), spec, current);
   const scaling = isOff ? undefined : parseScaleLabels(spec.labels);
   if (scaling === undefined) return { ...spec, scaling };
-  checkLabelLevel(view, ScaleLabel.max);
-  for (const name of [ScaleLabel.downAfter, ScaleLabel.idle]) checkDurationLevel(view, spec, name);
   checkScalable(spec, scaling);
   return withReplicas({ ...spec, scaling }, current?.scaling && statedReplicas(current));
 }

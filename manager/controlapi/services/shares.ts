@@ -1,20 +1,18 @@
 import type { ApiRole } from '../../../common/pure/api-roles.ts';
-import { HookLabel, HostOptionLabel, labelError, ShareLabel } from '../../../common/pure/labels.ts';
+import { HostOptionLabel, labelError, ShareLabel } from '../../../common/pure/labels.ts';
 import { isTargetOf } from '../../../common/pure/share-targets.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isSameContainer } from '../../specs/same-container.ts';
 import { parseHooks, parseShares } from '../../specs/share-labels.ts';
 import { sharedServices, sharesOf } from '../../specs/shares.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { protectedMounts } from '../../volumes/rules/borrowed-databases.ts';
 import { shareLabels } from '../../specs/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
-import { checkLabelLevel } from '../validate/labels.ts';
 
 /**
  * Copies the labels `shoal.share.*` and `shoal.hooks.*` into the task spec.
- * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
+ * @throws ShoalError `invalidSpec {field}`
  */
 export function withShares(
   view: StoreView,
@@ -23,9 +21,6 @@ export function withShares(
 ): ServiceSpec {
   if (spec.task?.container === undefined) return spec;
   const labels = labelsInEffect(shareLabels, spec, current);
-  // Release 0.3.0 deploys a project with `pre_stop`, and ignores the key.
-  if (!hasFeature(view, 'sharedContainers')) labels.delete(HookLabel.pre_stop);
-  for (const name of labels.keys()) checkLabelLevel(view, name);
   const container = {
     ...spec.task.container,
     shares: parseShares(labels),

@@ -8,13 +8,12 @@ import { isBound } from '../../volumes/rules/mounts.ts';
 import { gapText, mainUses, perNodeGap } from '../../volumes/rules/standby/wanted.ts';
 import { standbyLabels } from '../../specs/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 import type { ShoalError } from '../../../common/pure/errors.ts';
 import { mountsOf } from '../../releases/data-record.ts';
 
 /**
  * Adds the sizes of the labels that are in effect to the spec's volume settings.
- * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
+ * @throws ShoalError `invalidSpec {field}`
  */
 export function withStandbys(
   view: StoreView,
@@ -26,7 +25,6 @@ export function withStandbys(
   if (mistake !== undefined) throw mistake;
   const standbys = new Map<string, string>();
   for (const [name, value] of labelsInEffect(standbyLabels, spec, current)) {
-    checkFeatureLevel(view, 'standbys', `label ${standbyLabel} needs`);
     const why = whyUnfit(view, spec, name);
     if (why !== undefined) throw labelError(`label ${standbyLabel}: ${why}`);
     const bytes = parseStandbySize(value);

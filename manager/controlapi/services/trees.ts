@@ -1,6 +1,5 @@
 import type { ApiRole } from '../../../common/pure/api-roles.ts';
-import { filesLabel, labelError, ownersLabel } from '../../../common/pure/labels.ts';
-import { parseMountOwners } from '../../../common/pure/mount-owners.ts';
+import { filesLabel, labelError } from '../../../common/pure/labels.ts';
 import {
   cleanTarget,
   parseTreeReferences,
@@ -12,7 +11,6 @@ import { hashesOf } from '../../volumes/rules/file-trees.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { LabelSet } from '../../specs/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
-import { checkLabelLevel } from '../validate/labels.ts';
 
 const treeLabels: LabelSet = {
   asked: ({ task, labels }) =>
@@ -35,7 +33,7 @@ export interface TreeAdmission {
  * Only a tree that an admin has mounted keeps its setuid and setgid bits. An admin who scales or
  * restarts an operator's service does not give them back.
  *
- * @throws ShoalError `invalidSpec`, `levelTooLow`
+ * @throws ShoalError `invalidSpec`
  */
 export function withTrees(
   view: StoreView,
@@ -45,12 +43,8 @@ export function withTrees(
 ): ServiceSpec {
   const { task } = spec;
   if (task?.container === undefined) return spec;
-  const owners = task.container.labels.get(ownersLabel);
-  const isNew = owners !== current?.task?.container?.labels.get(ownersLabel);
-  if (isNew && parseMountOwners(owners).size > 0) checkLabelLevel(view, ownersLabel);
   const label = labelsInEffect(treeLabels, spec, current).get(filesLabel);
   const references = label === undefined ? [] : parseTreeReferences(label);
-  if (references.length > 0) checkLabelLevel(view, filesLabel);
   const earlier = [spec, current].flatMap((one) => one?.task?.container?.trees ?? []);
   const trees = references.map((reference) => {
     checkTarget(spec, reference, references);

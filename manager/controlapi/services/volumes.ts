@@ -2,12 +2,10 @@ import { ScaleLabel } from '../../../common/pure/labels.ts';
 import { newVolumeSettings, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { firstSlotOf, localMountsOf } from '../../volumes/rules/mounts.ts';
 import { pathsLabel, policyLabel } from '../../volumes/rules/policy.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
-import { checkLabelLevel } from '../validate/labels.ts';
 import { volumeLabels } from '../../specs/label-sets.ts';
 import { checkVolumeLabels } from '../validate/volume-labels.ts';
 
@@ -17,7 +15,7 @@ import { checkVolumeLabels } from '../validate/volume-labels.ts';
  * volume. A service that an older release stored has no settings until one of its labels changes.
  *
  * @param row the service that gets the spec, unless it is new
- * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
+ * @throws ShoalError `invalidSpec {field}`
  */
 export function withVolumeSettings(
   view: StoreView,
@@ -26,10 +24,6 @@ export function withVolumeSettings(
 ): ServiceSpec {
   const current = row?.current.spec;
   const labels = labelsInEffect(volumeLabels, given, current);
-  if (!hasFeature(view, 'volumes')) {
-    for (const name of labels.keys()) checkLabelLevel(view, name);
-    return given;
-  }
   const labelled = { ...given, volumes: newVolumeSettings({ labels }) };
   const isUndecided = decidesDefault(labelled, current);
   const hasSettings = isUndecided || current?.volumes !== undefined;

@@ -5,7 +5,6 @@ import { holdText } from '../../volumes/rules/holds.ts';
 import { firstSlotOf } from '../../volumes/rules/mounts.ts';
 import { labelledPolicy } from '../../volumes/rules/policy.ts';
 import { allowsWriters, mayBeDefault } from '../../volumes/rules/writers.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 
 export interface WriterAdmission {
@@ -15,12 +14,11 @@ export interface WriterAdmission {
 
 /** Records that the user has chosen the policy. Outside a plan, a change of the label is that choice. */
 export function withDeclaredPolicy(
-  view: StoreView,
   spec: ServiceSpec,
   current: ServiceSpec | undefined,
   declaresPolicy: boolean | undefined,
 ): ServiceSpec {
-  if (!spec.volumes || !mayBeDefault(spec) || !hasFeature(view, 'singleWriters')) return spec;
+  if (!spec.volumes || !mayBeDefault(spec)) return spec;
   const isKept = current !== undefined && labelledPolicy(current) === labelledPolicy(spec);
   const isDeclared = declaresPolicy ?? (!isKept || allowsWriters(current));
   return { ...spec, volumes: { ...spec.volumes, isDeclared } };
@@ -28,7 +26,7 @@ export function withDeclaredPolicy(
 
 /** Warns that the extra replicas of a database stay pending. */
 export function pendingReplicaWarning(view: StoreView, spec: ServiceSpec): string | undefined {
-  if (firstSlotOf(spec) === undefined || !hasFeature(view, 'singleWriters')) return undefined;
+  if (firstSlotOf(spec) === undefined) return undefined;
   const hold = databaseHold(view, spec);
   return hold && holdText(hold);
 }

@@ -30,7 +30,6 @@ import { serviceCondition } from '../../releases/current-condition.ts';
 import { putReleases, servicesOfStack, stackOf } from '../../specs/stack.ts';
 import { joinedServiceIds, sharedServices } from '../../specs/shares.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { createOp, homeOf, readOf } from '../../store/ops.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -139,7 +138,7 @@ function afterCommand(
 ): Release {
   if (verb === 'down') return endedByRemoval(view, release, changedAtMs);
   const interruption = `"compose ${verb === 'stop' ? verb : 'down'}"`;
-  return hasFeature(view, 'waitingOperations') ? { ...release, interruption } : release;
+  return { ...release, interruption };
 }
 
 /** The wave in which a restart stops the service. A sidecar stops with its target, or its node would start it once more. */
@@ -149,7 +148,7 @@ function restartWave(
   ownWave: number,
   earlier: readonly CommandStep[],
 ): number {
-  const targets = hasFeature(view, 'sidecarRestarts') ? joinedServiceIds(view, current.spec) : [];
+  const targets = joinedServiceIds(view, current.spec);
   const stops = earlier.filter((one) => isAction(one, 'stop') && targets.includes(one.serviceId));
   return Math.min(ownWave, ...stops.map(({ wave }) => wave));
 }

@@ -20,7 +20,6 @@ import { heirsOf } from './plan-routes.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { settingsOf } from '../../orchestrator/update/update-config.ts';
 import { routeClaims } from '../../specs/routes.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { stopsFirst } from '../../volumes/rules/mounts.ts';
 
 /**
@@ -119,7 +118,6 @@ export class Handovers {
 /** Follows the order of an update from `old` to `next`. Two services that write the same data never overlap. */
 function mayOverlap(view: StoreView, old: ServiceSpec, next: ServiceSpec): boolean {
   return (
-    hasFeature(view, 'routeHandovers') &&
     settingsOf(view, next, undefined).order === UpdateOrder.startFirst &&
     !stopsFirst(view, old) &&
     !writtenBy(next).some((mount) => isData(next, mount) && writes(old, mount))

@@ -4,7 +4,6 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { heldText } from '../../releases/data-rollback.ts';
 import { latestRelease, servicesOfStack } from '../../specs/stack.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { planCheckpoint } from './plan-checkpoint.ts';
 import type { Planned } from './plan.ts';
@@ -18,7 +17,6 @@ export function checkpointRelease(
 ): Staged | undefined {
   const { Stack: name } = oneOff.plan;
   const stack = view.row(Table.stacks, name);
-  if (!hasFeature(view, 'runCheckpoints')) refuse('upgrade all managers to 0.6.0 or later');
   if (stack?.releases.hold) refuse(heldText(view, stack) ?? 'a data rollback has not succeeded');
   if (!latestRelease(stack) && servicesOfStack(view, name).length > 0)
     refuse('first deploy the stack with "shoal deploy"');

@@ -30,7 +30,6 @@ import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
 
-const needsUpgrade = 'checkpoints need a newer version of Shoal on every manager';
 /** A release waits for a node that has been away for less than this, as during a reboot. */
 const briefAbsenceMs = 300_000;
 
@@ -62,7 +61,6 @@ export function planCheckpoint(view: StoreView, planned: Planned, project: Proje
   if (scope.volumes.length === 0) return without('the stack has no volume of its own');
   const database = isNeeded && !isDemanded ? omittedDatabase(view, services, scope) : undefined;
   if (database) return without(database);
-  if (!hasFeature(view, 'checkpoints')) return mode ? without(needsUpgrade) : planned;
   const absent = absentNodeOf(view, scope.volumes);
   const mayReturn = absent !== undefined && view.clusterMs - absent.updatedAtMs < briefAbsenceMs;
   if (obstacle !== undefined && !(isNeeded && mayReturn)) return without(obstacle);
@@ -79,8 +77,7 @@ export function planCheckpoint(view: StoreView, planned: Planned, project: Proje
   const isRisky =
     isNeeded ||
     services.some(({ action, downtime }) => action !== 'remove' && downtime === 'brief');
-  const limits =
-    hasFeature(view, 'checkpointLimits') && checkpointLimits(project.checkpointLimits, isRisky);
+  const limits = checkpointLimits(project.checkpointLimits, isRisky);
   const duty = hasFeature(view, 'neededCheckpoints')
     ? { isDemanded, isNeeded }
     : { isDemanded: isDemanded || isNeeded };

@@ -79,8 +79,6 @@ function whyRefused(
     return `--allow takes visitors, outbound, networks or cron, not "${unknown}"`;
   if (from === '') return `--allow is for a stack of --data-from, and ${stack} is none`;
   if (from === stack) return `give the copy its own name: "shoal deploy NAME --data-from ${from}"`;
-  if (!hasFeature(view, 'checkpoints'))
-    return '--data-from needs a newer version of Shoal on every manager: upgrade all managers';
   const old = copyOf(view, stack);
   // A pipeline repeats the command of a preview with each commit.
   const isRepeated = project.lifetimeMs !== undefined && from === old?.sources[0];

@@ -15,7 +15,6 @@ import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
 import type { TrialOutcome } from '../../releases/trial.ts';
 import { firstRefusal, loadOf } from '../../volumes/placement/destination.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
@@ -85,7 +84,7 @@ function volumesBySlot(
 /** An image's volumes are known only after a node has pulled it. A snapshot under such a name shows that the guess is right. */
 function likelyImageVolumes(view: StoreView, spec: ServiceSpec, slot: number): readonly string[] {
   const owner = `${spec.name}.${slot}`;
-  if (!hasFeature(view, 'slotIdentities') || view.row(Table.slots, owner) !== undefined) return [];
+  if (view.row(Table.slots, owner) !== undefined) return [];
   const { image = '', mounts = [] } = spec.task?.container ?? {};
   const others = [...mounts.map(({ target }) => containerPathOf(target)), ...disposablePaths(spec)];
   return usualVolumesOfImage(image)

@@ -9,7 +9,6 @@ import type { ProjectService } from '../../../proto/ports/stack-api.ts';
 import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { hasOptedOut, linksOf } from '../../volumes/rules/groups.ts';
@@ -28,23 +27,15 @@ const roles = {
   required: LinkRole.linkRequired,
 } as const;
 
-/** The request of an older CLI leaves the stored links as they are. */
+/** A request without `Group` leaves the stored links as they are. */
 export function withLinks(
   draft: PlanDraft,
   spec: ServiceSpec,
-  { name, groupFacts }: ProjectService,
+  { groupFacts }: ProjectService,
 ): ServiceSpec {
   const { view, stack } = draft;
   const stored = serviceNamed(view, spec.name)?.current.spec.group;
   if (groupFacts === undefined) return { ...spec, group: stored };
-  if (!hasFeature(view, 'placementGroups')) {
-    for (const { Reason } of groupFacts.Links.filter(({ Network }) => !Network))
-      draft.warnings.push({
-        Service: name,
-        Message: `${Reason}: upgrade all managers and deploy again, or constrain these services to one node`,
-      });
-    return spec;
-  }
   const links = groupFacts.Links.map(({ Key, Network, Role, Reason }) =>
     newGroupLink({
       key: Network ? networkKey(Network, Key) : `${stack}/${Key}`,

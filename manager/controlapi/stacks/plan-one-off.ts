@@ -7,7 +7,6 @@ import * as specs from '../../../proto/gen/specs.ts';
 import type { Mount, ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
 import type { OneOffOptions } from '../../../proto/http/one-offs.ts';
 import { shortName } from '../../specs/stack.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { clashesOf, type Clash } from '../../volumes/rules/one-offs.ts';
@@ -31,12 +30,8 @@ const keptLabels: readonly string[] = [
 const stemLength = 50;
 const suffixLength = 8;
 
-/** @throws ShoalError `levelTooLow`, `invalidArgument` */
+/** @throws ShoalError  `invalidArgument` */
 export function goalOfOneOff(context: PlanContext, goal: Goal, options: OneOffOptions): Goal {
-  if (!hasFeature(context.stored, 'oneOffs')) {
-    const message = 'one-offs need a newer version of Shoal on every manager: upgrade all managers';
-    throw new ShoalError('levelTooLow', message);
-  }
   const services = goal.services.map((service) => ({
     ...service,
     spec: withDatabasesReadOnly(context, service.name, jobOf(context, service, options)),

@@ -16,7 +16,7 @@ export function withSharedCopies(
 ): ServiceSpec {
   if (spec.labels.get(policyLabel) !== 'per-node') return spec;
   const before = serviceNamed(view, spec.name)?.current.spec;
-  // An older CLI sends no facts, and must not split a shared copy. A rollback's spec has `volumes`.
+  // A request without `Volumes` must not split a shared copy. A rollback's spec has `volumes`.
   const shares = volumeFacts
     ? !volumeFacts.isDeclared && volumeFacts.dataCopies.length > 0
     : spec.volumes === undefined && before !== undefined && sharesCopiesByDefault(before);
@@ -39,7 +39,7 @@ function sharesCopiesByDefault(spec: ServiceSpec): boolean {
   );
 }
 
-/** True when the project sets the policy. A rollback's spec records that, and an older CLI keeps what is stored. */
+/** True when the project sets the policy. A rollback's spec records that, and a request without `Volumes` keeps what is stored. */
 export function declaresPolicy(view: StoreView, { spec, volumeFacts }: ProjectService): boolean {
   const before = serviceNamed(view, spec.name)?.current.spec;
   const isKept = before?.labels.get(policyLabel) === spec.labels.get(policyLabel);

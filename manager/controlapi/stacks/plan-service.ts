@@ -14,7 +14,6 @@ import { isScheduled } from '../../specs/cron-labels.ts';
 import { isSameContainer, routePorts } from '../../specs/same-container.ts';
 import { retargetsPort, servedTargets } from '../../specs/readiness.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
-import { nodeHasFeature } from '../../store/levels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
@@ -28,7 +27,6 @@ import { declaresPolicy, withSharedCopies } from './plan-policy.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { unbuiltId } from './plan-images.ts';
 import { isSameButIdleLinks } from './plan-links.ts';
-import { isDown } from '../../store/node-status.ts';
 import type { ServiceChange } from '../../volumes/transition/transition.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { appliedLabels } from './plan-labels.ts';
@@ -309,12 +307,6 @@ function isUnwatched(view: StoreView, before: ServiceRow, spec: ServiceSpec): bo
 /** False if an old task may stop as soon as the new container has started, whether or not that can serve. */
 function awaitsReadiness(view: StoreView, before: ServiceRow, spec: ServiceSpec): boolean {
   if (!hasLiveTasks(view, before) || hasHealthCheck(spec)) return true;
-  const canWait = view
-    .nodes()
-    .filter((node) => !isDown(node))
-    .every(({ status }) => nodeHasFeature(status.description?.levelMax ?? 0, 'readiness'));
   const old = view.tasksOfService(before.id).filter(isLive);
-  const hasPort =
-    spec.route !== undefined || old.every((one) => servedTargets(one, spec).length > 0);
-  return canWait && hasPort;
+  return spec.route !== undefined || old.every((one) => servedTargets(one, spec).length > 0);
 }

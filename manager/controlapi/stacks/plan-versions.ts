@@ -18,7 +18,6 @@ import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 import { keptImageOf } from '../../releases/kept-databases.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
 import { allReleases, keptCheckpoints, partsOf } from '../../specs/stack.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { withErrors } from './checked-plan.ts';
 import { findStep } from './find-step.ts';
@@ -74,16 +73,7 @@ export async function withVersionQuestions(
   const found = await Promise.all(changes.map((one) => notesOf(nodes, planned, one)));
   const asked = found.flat();
   if (asked.length === 0) return planned;
-  const Message =
-    'until every manager runs Shoal 0.7.0, a failed release returns a database to its old version, which may no longer read its data';
-  const Warnings = [
-    ...plan.Warnings,
-    ...(hasFeature(view, 'databaseVersions') ? [] : [{ Message }]),
-  ];
-  return {
-    ...planned,
-    plan: withSteps({ ...plan, Warnings }, asked),
-  };
+  return { ...planned, plan: withSteps(plan, asked) };
 }
 
 /** The service in whose place a one-off starts a database's server; undefined if it runs another program. */

@@ -55,7 +55,7 @@ import {
   withConversionStop,
   withOwnStandbys,
 } from './plan-standbys.ts';
-import { admitVariables, checkVariableChanges } from '../variables/plan-variables.ts';
+import { checkVariableChanges, variableRecorder } from '../variables/plan-variables.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { isSameCopy } from './plan-copy.ts';
 import { portsOf } from '../../specs/port-addresses.ts';
@@ -136,7 +136,7 @@ export function goalOfProject(
   const unusable = planNetworks(draft, project, context);
   const files = planFiles(draft, project, context);
   planExternalVolumes(draft, project);
-  const recordOf = admitVariables(context, project);
+  const recordOf = variableRecorder(context, project);
   const services = project.services.map((service) => {
     const { spec = service.spec, doubt, pending } = images.get(service.name) ?? {};
     const notes = doubt?.kind === 'missing' ? draft.errors : draft.warnings;

@@ -10,7 +10,6 @@ import type { RouteCertificates } from '../../https/route-certificates.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { activeRelease, checkStackName } from '../../specs/stack.ts';
 import type { OutageSources } from '../../releases/outage.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { PendingView } from '../../store/pending-view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { yieldChange, yieldingRelease } from '../updates/give-way.ts';
@@ -95,11 +94,6 @@ export class Planner {
     checkStackName(stack);
     requireStack(context.scope, stack);
     const view = await freshView(this.#parts, context);
-    if (!hasFeature(view, 'releases')) {
-      const message =
-        'releases need a newer version of Shoal on every manager: upgrade all managers';
-      throw new ShoalError('levelTooLow', message);
-    }
     const key = view.row(Table.stacks, stack)?.memory.nameKey ?? ca.entropy.bytes(keyBytes);
     const sha256 = (bytes: Uint8Array): Uint8Array => ca.signer.sha256(bytes);
     return { ...this.#parts, newId, key, sha256, nowMs: () => this.nowMs() };

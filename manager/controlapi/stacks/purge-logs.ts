@@ -1,7 +1,6 @@
 import { keepMsMax } from '../../../common/pure/log-retention.ts';
 import { newLogPurge, newLogPurgeSpec, Table } from '../../../proto/gen/objects.ts';
 import type { Draft } from '../../store/decider.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { isDown } from '../../store/node-status.ts';
 import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { IncidentRow } from '../../store/tables/incidents.ts';
@@ -16,7 +15,6 @@ const prunedAtOnce = 4;
  * It also drops the oldest purges, once their logs would have expired, no node can have missed them, and they hide no incident.
  */
 export function purgeLogs(view: StoreView, stack: string): Pick<Draft, 'ops' | 'reads'> {
-  if (!hasFeature(view, 'keptLogs')) return { ops: [], reads: [] };
   const spec = newLogPurgeSpec({ revision: view.revision, atMs: view.clusterMs });
   const own = view.row(Table.logPurges, stack);
   const others = view.rows(Table.logPurges).filter(({ id }) => id !== stack);

@@ -43,7 +43,6 @@ import type { Activity } from '../../operations/activity.ts';
 import { checkContainersMayGo } from '../../lifecycle/kept-database.ts';
 import { onStack, titlesOf } from '../../operations/ruling.ts';
 import { everyService } from '../../operations/work.ts';
-import { hasFeature } from '../../store/levels.ts';
 import {
   activeOperation,
   begunOperation,
@@ -105,9 +104,8 @@ export async function removeStack(
   let Interrupted: string | undefined;
   const prepare = (now: StoreView): [] => {
     // A resumed removal takes the lock of its first attempt over, instead of waiting for it to expire. A `down` has a command.
-    const ownLock = hasFeature(now, 'waitingOperations') ? 'removal' : 'staging';
     const owns = ({ kind }: Activity): boolean =>
-      kind === 'command' || (resumed !== undefined && kind === ownLock);
+      kind === 'command' || (resumed !== undefined && kind === 'removal');
     const wanted = { ...onStack('remove', stack, everyService(now, stack)), owns };
     Interrupted = titlesOf(admitted(now, wanted, parts.nowMs()).interrupted) || undefined;
     if (resumed) checkNothingNew(now, stack, resumed);
@@ -129,7 +127,7 @@ export async function removeStack(
     await removeServices(lock, [...services, ...oneOffsOfStack(view, stack)]);
     if (withVolumes && maintenanceOf(view, stack))
       await lock.write((now) => endMaintenance(now, stack) ?? stagingChange([]));
-    if (withVolumes && hasFeature(view, 'keptLogs'))
+    if (withVolumes)
       await lock.write((now) => ({ ...stagingChange([]), ...purgeLogs(now, stack) }));
     for (const { kind, spec, removal } of objectsOfStack(view, stack))
       await remove(`the ${kind} ${spec.name}`, lock.write(removal));

@@ -26,7 +26,6 @@ import {
 import { withTried } from '../../releases/updates/checks.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { releaseStatusFor, stackFor, withMasked } from '../scope/scoped-releases.ts';
 import { viewFor } from '../scope/scoped-view.ts';
@@ -108,17 +107,15 @@ export class StackControl implements StackApi {
     const details = stackDetails(view, stack);
     if (details === undefined) throw new ShoalError('notFound', `stack ${stack} not found`);
     const commands = view.row(Table.stacks, stack)?.releases.commands ?? [];
-    const Commands = hasFeature(view, 'stackCommands')
-      ? commands.map((one) =>
-          withMasked(
-            view,
-            context,
-            commandStatus(view, one, this.#planner.nowMs()),
-            'Message',
-            'Awaits',
-          ),
-        )
-      : undefined;
+    const Commands = commands.map((one) =>
+      withMasked(
+        view,
+        context,
+        commandStatus(view, one, this.#planner.nowMs()),
+        'Message',
+        'Awaits',
+      ),
+    );
     return { ...stackFor(view, context, details), Commands, Contents: contentsOf(view, stack) };
   }
 
@@ -175,11 +172,7 @@ export class StackControl implements StackApi {
       { stack, accepted: options.HostPaths },
       { ...project, ...nothingPending, oneOff: undefined },
     );
-    const { pathClasses, pathStates, isForOneOff } = project;
-    const given = hasFeature(staging.proposer.view, 'stackOrigins') ? project.origin : undefined;
-    const hasNotes = hasFeature(staging.proposer.view, 'deployNotes');
-    const origin = given && { ...given, isDirty: hasNotes && given.isDirty };
-    const noteDigests = hasNotes ? project.noteDigests : undefined;
+    const { pathClasses, pathStates, origin, noteDigests, isForOneOff } = project;
     return await this.#start(
       staging,
       caller,

@@ -62,7 +62,6 @@ import { onStack, rulingOn } from '../../operations/ruling.ts';
 import { releaseKind } from '../../operations/turns.ts';
 import { withoutServices } from '../../releases/commands.ts';
 import { putRecord } from '../variables/plan-variables.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { currentData } from '../../releases/data-record.ts';
 import { objectsOfStack } from './cleanup.ts';
 import { unpinOps } from '../../specs/image-pin.ts';
@@ -190,8 +189,7 @@ export class StackLock {
     const history = prepare(view, stack);
     const lock = newStackLock({
       id: this.id,
-      purpose:
-        this.#purpose !== 'staging' && hasFeature(view, 'waitingOperations') ? this.#purpose : '',
+      purpose: this.#purpose === 'staging' ? '' : this.#purpose,
       untilMs: this.#parts.nowMs() + deadlines.stackLockMs,
     });
     if (stack !== undefined) {
@@ -338,8 +336,7 @@ function fallbackOf(
   const addedNames = changed
     .filter(({ before }) => before === undefined)
     .map(({ name, spec }) => ({ name, networkIds: networksOf(spec) }));
-  const isKept = !hasFallback && hasFeature(view, 'reservedNames');
-  return { hasFallback, addedNames: isKept ? addedNames : [] };
+  return { hasFallback, addedNames: hasFallback ? [] : addedNames };
 }
 
 function startChange(
@@ -356,8 +353,8 @@ function startChange(
     number: lastNumberOf(stack.releases) + 1,
     summary: shortList(changed.map(({ name }) => name)) || 'no changes',
     timeoutMs: timeoutMs || timeoutMsDefault,
-    isExtensible: timeoutMs === 0 && hasFeature(view, 'patientReleases'),
-    isForOneOff: staged.isForOneOff === true && hasFeature(view, 'oneOffReleases'),
+    isExtensible: timeoutMs === 0,
+    isForOneOff: staged.isForOneOff === true,
     origin,
     rollbackTo,
     checkpoint: staged.checkpoint,
@@ -372,9 +369,9 @@ function startChange(
   );
   const history = [...allReleases(stack.releases), release];
   const preview = nextPreview(view, staged, begun.startedAtMs, begun.id);
-  const answers = hasFeature(view, 'dataRecords')
-    ? staged.answers.filter(({ length }) => length <= answerLengthMax).slice(-answersMax)
-    : [];
+  const answers = staged.answers
+    .filter(({ length }) => length <= answerLengthMax)
+    .slice(-answersMax);
   const [data, copy] = [currentData(view, stack), staged.copy ?? stack.memory.copy];
   // The user has agreed to start on the data as it is. A service that changes still waits for its spec.
   const { hold } = stack.releases;

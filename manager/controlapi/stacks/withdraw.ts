@@ -3,7 +3,6 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { latestRelease, putReleases, readReleases } from '../../specs/stack.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { Planned } from './plan.ts';
 import { stagingChange, stalePlan, commandsAfter } from './staging.ts';
 
@@ -17,7 +16,6 @@ export async function withdrawFailures(
   const row = view.row(Table.stacks, plan.Stack);
   const latest = latestRelease(row);
   const isDue =
-    hasFeature(view, 'patientReleases') &&
     latest?.state === ReleaseState.releaseRolledBack &&
     !latest.isWithdrawn &&
     !services.some(({ name, action }) => action === 'orphan' && name === latest.failure?.service);

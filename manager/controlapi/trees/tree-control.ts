@@ -25,7 +25,6 @@ import {
   pendingSeed,
   seedRefusal,
 } from '../../volumes/rules/file-trees.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { endSeedChange, seedChange, uploadChange, wantChange } from '../../trees/tree-changes.ts';
@@ -40,7 +39,6 @@ import { concatBytes } from '../../../common/pure/bytes.ts';
 import { applyPatch, baseOfPatch } from '../../../common/pure/tree-patch.ts';
 import type { TreeRow } from '../../store/tables/file-trees.ts';
 import { freshView } from '../fresh-view.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 
 /** 1 MB/s: all other managers fetch an upload at once, over one link. */
 const slowBytesPerMs = 1000;
@@ -92,7 +90,7 @@ export class TreeControl implements TreeApi, SeedsServer {
     const base = baseOfPatch(body);
     const old = base && (await keeper.load(this.#usable(context, base), context.signal));
     const archive = old ? concatBytes(applyPatch([old], body)) : body;
-    const patch = base && hasFeature(this.#parts.proposer.view, 'treePatches') ? body : undefined;
+    const patch = base ? body : undefined;
     const entries = decodeTree(archive);
     const hasSetId = entries.some(({ mode }) => (mode & setIdBits) !== 0);
     const upload = { hash, nodeId, hasSetId, isFile: entries[0]?.kind === 'file' };
@@ -135,7 +133,7 @@ export class TreeControl implements TreeApi, SeedsServer {
       checkMayFill(view, scope, volume);
       if (!mayUseTree(view, scope, checkedHash(hash)))
         throw new ShoalError('notFound', `the file tree ${hash} has not been uploaded`);
-      return seedChange(view, hash, hasFeature(view, 'seedStacks') ? { ...seed, stack } : seed);
+      return seedChange(view, hash, { ...seed, stack });
     });
   }
 
@@ -188,7 +186,7 @@ export class TreeControl implements TreeApi, SeedsServer {
   /** Also waits for a read barrier. */
   async #keeper({ signal }: RequestContext): Promise<TreeKeeper> {
     const { treeKeeper } = this.#parts;
-    checkFeatureLevel(await freshView(this.#parts, { signal }), 'fileTrees', 'file trees need');
+    await freshView(this.#parts, { signal });
     if (treeKeeper === undefined)
       throw new ShoalError('unavailable', 'this manager stores no files');
     return treeKeeper;

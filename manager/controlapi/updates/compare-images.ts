@@ -130,8 +130,7 @@ async function stepsOf(nodes: Nodes, move: Move, pullMs: number): Promise<readon
       old && task
         ? await unlessFailed(nextBuild(nodes, task, move, pullMs), nodes.signal)
         : undefined;
-    // A node of 0.6.0 names fewer numbers.
-    const step = old && old === next?.database ? 'none' : stepBetween(old, next?.database ?? '');
+    const step = stepBetween(old, next?.database ?? '');
     if (step === 'none' || (step === 'unknown' && tagFixesMajor(move.group.tag))) return [];
     return [{ name, database, step }];
   };

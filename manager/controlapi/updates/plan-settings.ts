@@ -6,7 +6,6 @@ import { parseUpdateSchedule } from '../../../common/pure/update-schedule.ts';
 import { encodeUpdateSettings, newUpdateSettings, Table } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { withErrors } from '../stacks/checked-plan.ts';
 import type { Planned } from '../stacks/plan.ts';
@@ -25,7 +24,7 @@ export function planSettings(
   if (project.oneOff || project.isForOneOff) return planned;
   const stack = view.row(Table.stacks, planned.plan.Stack);
   const known = stack?.memory.updates ?? newUpdateSettings();
-  // An older client keeps the schedules, which then have its rights.
+  // A request without `Updates` keeps the schedules, which then have its rights.
   const schedules = project.updates
     ? new Map(Object.entries(project.updates.Schedules))
     : known.schedules;
@@ -42,7 +41,7 @@ export function planSettings(
     }),
   });
   const isSame = equalBytes(encodeUpdateSettings(known), encodeUpdateSettings(next));
-  const updates = isSame || !hasFeature(view, 'imageUpdates') ? undefined : next;
+  const updates = isSame ? undefined : next;
   if (schedules.size + known.schedules.size === 0) return { ...planned, updates };
   const errors = [...new Set(schedules.values())].flatMap(
     (text) => whyInvalid(view, calendar, text) ?? [],
@@ -66,7 +65,6 @@ export function planSettings(
 function whyInvalid(view: StoreView, calendar: Calendar, text: string): string | undefined {
   const schedule = parseUpdateSchedule(text);
   if (typeof schedule === 'string') return schedule;
-  if (!hasFeature(view, 'imageUpdates')) return 'it needs Shoal 0.6.0 or later on every manager';
   if (schedule.mode !== 'apply') return undefined;
   const { kind } = calendar.next(schedule.start, view.clusterMs);
   if (kind === 'badTimeZone')

@@ -34,7 +34,7 @@ export function projectOfUpdate(
   { memory, releases }: StackRow,
   given: CheckpointMode | undefined,
 ): LookedUpProject {
-  // A stack that only older clients have deployed has no settings.
+  // A stack that was last deployed before 0.6.0 has no stored settings.
   const wasDemanded = releases.history.findLast(
     (one) => !one.isUpdate && !one.rollbackTo && !one.isCheckpointOnly,
   )?.checkpoint?.isDemanded;

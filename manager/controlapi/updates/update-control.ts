@@ -28,7 +28,6 @@ import {
 } from '../../releases/updates/tags.ts';
 import { serviceImage } from '../../releases/updates/views.ts';
 import { stackDetails } from '../../releases/views.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { foreignNameMask } from '../limits/masks.ts';
@@ -215,7 +214,7 @@ export class UpdateControl implements UpdateApi {
     found: readonly (Move & Lookup)[],
   ): Promise<readonly TagGroup[]> {
     const [{ view }, nowMs] = [this.#parts.proposer, Math.floor(this.#planner.nowMs())];
-    if (found.length > 0 && hasFeature(view, 'imageUpdates') && view.row(Table.stacks, stack))
+    if (found.length > 0 && view.row(Table.stacks, stack))
       await submitAnyway(this.#parts, context, (now) => ({
         ...lookupsDraft(now, stack, found, nowMs),
         result: undefined,
@@ -242,8 +241,6 @@ export class UpdateControl implements UpdateApi {
 /** @throws ShoalError */
 function updatableStack(view: StoreView, name: string): StackRow {
   const stack = view.row(Table.stacks, name);
-  if (!hasFeature(view, 'imageUpdates'))
-    throw new ShoalError('levelTooLow', 'image updates need Shoal 0.6.0 or later on every manager');
   if (stack === undefined || currentRelease(stack) === undefined)
     throw refused(
       `stack ${name} does not run a release that has succeeded: use "shoal deploy --pull"`,

@@ -1,7 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { CallOptions, RpcChannel } from '../../../common/ports/rpc.ts';
 import type { HistoryApi } from '../../../proto/ports/usage-api.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { type HistoryRange, historyRanges } from '../../../common/pure/history-ranges.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
@@ -147,8 +146,6 @@ export class HistoryControl implements HistoryApi {
   ): Promise<Gathered<Report>> {
     const ask = async ({ id, status }: NodeRow): Promise<Report | string> => {
       if (status.state === NodeState.nodeDown) return 'it is down';
-      if (status.description?.capabilities.includes(Capability.history) === false)
-        return 'it runs an older release of Shoal';
       try {
         const client = historyReportsClient(this.#sources.channelTo(id));
         return await call(client, { signal, deadlineMs: answerMs });

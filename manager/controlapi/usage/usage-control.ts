@@ -2,7 +2,6 @@ import { usageReportMs } from '../../agents/usage/service-poll.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { CallOptions, RpcChannel } from '../../../common/ports/rpc.ts';
 import type { UsageApi, UsageScope } from '../../../proto/ports/usage-api.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -33,7 +32,6 @@ type NodeAnswer<Figures = readonly ServiceUsageReport[]> =
   | Required<Pick<MissingNode, 'Code' | 'Reason'>>;
 type Call<Figures> = (channel: RpcChannel, options: CallOptions) => Promise<Figures>;
 
-const older = { Code: 'older-release', Reason: 'it runs an older release of Shoal' } as const;
 const busy = { Code: 'measuring', Reason: 'it is still measuring' } as const;
 const usageOf: Call<readonly ServiceUsageReport[]> = async (channel, options) =>
   (await usageReportsClient(channel).reportUsage(newReportUsageRequest(), options)).services;
@@ -125,12 +123,10 @@ export class UsageControl implements UsageApi {
     call: Call<T>,
   ): Promise<NodeAnswer<T>> {
     if (status.state === NodeState.nodeDown) return { Code: 'down', Reason: 'it is down' };
-    if (status.description?.capabilities.includes(Capability.usage) === false) return older;
     try {
       return await call(this.#channelTo(id), { signal, deadlineMs: usageReportMs });
     } catch (error) {
       if (!isShoalError(error) || signal.aborted) throw error;
-      if (error.code === 'notImplemented') return older;
       const late = `it did not respond within ${String(usageReportMs / 1000)} s`;
       return { Code: 'unreachable', Reason: error.code === 'timeout' ? late : error.message };
     }

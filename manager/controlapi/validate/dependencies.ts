@@ -4,14 +4,13 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { dependenciesOf, parseDependencies } from '../../store/dependency-label.ts';
 import type { StoreView } from '../../store/view.ts';
 import { keepsLabels } from './dormant-labels.ts';
-import { checkFeatureLevel, checkLabelLevel } from './labels.ts';
 
 /**
  * Validates `shoal.depends-on`. An unchanged label passes, so that a service can still be updated
  * if an older release stored a bad one. A dependency need not exist yet.
  *
  * @param current the spec that this one replaces, if any
- * @throws ShoalError `invalidSpec {field}` for bad syntax or a cycle; `levelTooLow` while a manager that ignores the label could become the leader
+ * @throws ShoalError `invalidSpec {field}` for bad syntax or a cycle
  */
 export function checkDependencies(view: StoreView, spec: ServiceSpec, current?: ServiceSpec): void {
   if (keepsLabels([dependsOnLabel], spec, current)) return;
@@ -19,13 +18,6 @@ export function checkDependencies(view: StoreView, spec: ServiceSpec, current?: 
   if (typeof parsed === 'string') throw labelError(parsed);
   const cycle = findCycle(view, spec);
   if (cycle !== undefined) throw labelError(`label ${dependsOnLabel} forms a cycle: ${cycle}`);
-  if (parsed.length > 0) checkLabelLevel(view, dependsOnLabel);
-  if (parsed.some(({ condition }) => condition === 'started'))
-    checkFeatureLevel(
-      view,
-      'composeBehaviours',
-      `the condition started in ${dependsOnLabel} needs`,
-    );
 }
 
 /** True when the spec has dependencies. The search for a cycle then needs an up-to-date view. */

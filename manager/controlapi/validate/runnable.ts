@@ -3,18 +3,17 @@ import { fileReferences } from '../../../common/pure/file-references.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { parseIpv6 } from '../../../common/pure/ipv6.ts';
 import type { SourceFile } from '../../../common/pure/template/file-templates.ts';
-import { needsFullTemplates, SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
+import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
 import { utf8Length } from '../../../common/pure/utf8.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ContainerSpec, ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isCapability, isSignal, isUlimit } from './linux-names.ts';
 import { mountProblems } from './mounts.ts';
 import { fileTemplateProblems, sampleOf, specTemplateProblems } from './templates.ts';
 
 type Problem = readonly [field: string, message: string];
-type View = Pick<StoreView, 'level' | 'row'>;
+type View = Pick<StoreView, 'row'>;
 
 const hostnameBytesMax = 64;
 const memoryBytesMin = 6 * 1024 * 1024;
@@ -30,7 +29,7 @@ const oomScoreMax = 1000;
  *
  * @param current the spec that this one replaces. A problem that it has too is let through, so that such a service can still be scaled,
  * and fixed one problem at a time.
- * @throws ShoalError `invalidSpec {field}`; `levelTooLow` while a manager could give the tasks to nodes that reject their templates
+ * @throws ShoalError `invalidSpec {field}`
  */
 export function checkRunnable(view: View, spec: ServiceSpec, current?: ServiceSpec): void {
   const problems = problemsOf(view, spec);
@@ -39,14 +38,6 @@ export function checkRunnable(view: View, spec: ServiceSpec, current?: ServiceSp
   const [field, message] = problems.find(([, each]) => !known.has(each)) ?? [];
   if (field !== undefined && message !== undefined)
     throw new ShoalError('invalidSpec', message, { fields: { field: `TaskTemplate.${field}` } });
-  const needsLevel = (each: ServiceSpec | undefined): boolean =>
-    each !== undefined && needsFullTemplates(each.task?.container, each.labels);
-  if (!hasFeature(view, 'fullTemplates') && needsLevel(spec) && !needsLevel(current)) {
-    throw new ShoalError(
-      'levelTooLow',
-      'templates with functions, conditions or variables need a newer version of Shoal on every manager: upgrade all managers, then try again',
-    );
-  }
 }
 
 function problemsOf(view: View, spec: ServiceSpec): readonly Problem[] {

@@ -9,7 +9,7 @@ import { routesOf, hostsOf } from '../../../common/pure/service-routes.ts';
 interface Update {
   readonly before: ServiceSpec;
   readonly after: ServiceSpec;
-  /** What `before` was made from. Absent if 0.4.0 or an older release has deployed it. */
+  /** What `before` was made from. Absent from a service that was stored before 0.5.0. */
   readonly record: VariableRecord | undefined;
 }
 

@@ -75,7 +75,7 @@ function previewsOf(view: StoreView, prefix: string): readonly string[] {
     .map(({ id }) => id);
 }
 
-/** The variables that have given the stack a value. Undefined if its services or data have no record, as before 0.5.0. */
+/** The variables that have given the stack a value. Undefined if its services or data were stored without a record, as before 0.5.0. */
 function rememberedNames(view: StoreView, stack: string): ReadonlySet<string> | undefined {
   const row = view.row(Table.stacks, stack);
   const latest = latestRelease(row);

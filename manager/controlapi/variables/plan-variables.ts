@@ -11,7 +11,6 @@ import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts'
 import { dataRecord } from '../../releases/data-record.ts';
 import { environmentOf } from '../../releases/given-variables.ts';
 import { currentRelease, keptReleases, latestRelease, partsOf } from '../../specs/stack.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { homeOf, putOp } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 import { runsAsPreview } from '../../volumes/rules/previews.ts';
@@ -27,18 +26,14 @@ interface Context extends Hasher {
   readonly runsJobs: boolean;
 }
 
-/** Refuses a client that ignores the stored variables. Returns the function that makes a service's record. */
-export function admitVariables(
+/** Returns the function that makes a service's record. */
+export function variableRecorder(
   { draft, stored: view }: Context,
-  { services, lifetimeMs }: Project,
+  { lifetimeMs }: Project,
 ): (service: ProjectService) => VariableRecord | undefined {
   const { pattern, values } = storedFor(view, draft.stack, lifetimeMs !== undefined);
-  if (values.size > 0 && services.some(({ variableFacts }) => variableFacts === undefined)) {
-    const Message = `the stack ${draft.stack} has stored variables, which this client would ignore: upgrade it to Shoal 0.5.0 or later`;
-    draft.errors.push({ Message });
-  }
   return ({ variableFacts: facts }) => {
-    if (facts === undefined || !hasFeature(view, 'variables')) return undefined;
+    if (facts === undefined) return undefined;
     const [digests, files] = [
       new Map(Object.entries(facts.Digests)),
       new Map(Object.entries(facts.Files)),

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { invalid, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { isInScope } from '../../../common/pure/stack-scope.ts';
 import { checkVariables, isSetName } from '../../../common/pure/variables.ts';
@@ -13,7 +13,6 @@ import type {
 } from '../../../proto/http/variables.ts';
 import type { VariableApi } from '../../../proto/ports/variable-api.ts';
 import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
@@ -59,11 +58,6 @@ export class VariableControl implements VariableApi {
     change: VariableChange,
   ): Promise<readonly string[]> {
     const view = await this.#open(context, name);
-    if (!hasFeature(view, 'variables'))
-      throw new ShoalError(
-        'levelTooLow',
-        'stored variables need Shoal 0.5.0 on every manager: upgrade all managers',
-      );
     if (setChange(view, name, change).result.length === 0) return [];
     return await submitChange(this.#parts, context, (now) => setChange(now, name, change));
   }

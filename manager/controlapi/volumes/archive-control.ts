@@ -25,7 +25,6 @@ import type { CaParts } from '../cluster/ca-update.ts';
 import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { earlierImport, exportNode, importNode, perNodeWarnings } from './archive-plan.ts';
 import { stacksOfVolume } from '../../releases/owners.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { checkMayFill } from '../limits/volumes.ts';
 import { restoredPair } from '../../volumes/backup/pair-restore.ts';
 import { deadlines } from '../../deadlines.ts';
@@ -149,7 +148,7 @@ export class ArchiveControl implements VolumeArchiveApi {
       toNodeId: node.id,
       overwrite,
       importSource: source || 'archive',
-      stack: hasFeature(view, 'stackTokens') ? (query.stack ?? '') : '',
+      stack: query.stack ?? '',
       startedAtMs: nowMs,
       ...(stopsNow && { state: VolumeOperationState.operationStopping, stoppedAtMs: nowMs }),
     });

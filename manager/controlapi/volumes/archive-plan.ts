@@ -23,7 +23,6 @@ import { imageVolumesOfSlot } from '../../volumes/rules/slots.ts';
 import { perNodeSlots, slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import { commonMounts } from '../../volumes/rules/writers.ts';
 import { firstRefusal, loadOf } from '../../volumes/placement/destination.ts';
-import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -41,11 +40,6 @@ import { isDown } from '../../store/node-status.ts';
 export function importNode(view: StoreView, query: ImportQuery, isAdmin: boolean): NodeRow {
   const { name, overwrite } = query;
   checkName(name);
-  if (!hasFeature(view, 'volumeImports'))
-    throw new ShoalError(
-      'levelTooLow',
-      'imports need a newer version of Shoal on every manager: upgrade all managers',
-    );
   const row = volumeRow(view, name);
   checkRestorable(view, name);
   const node = usable(row ? nodeOfHome(view, row, query) : firstHome(view, query));
@@ -168,7 +162,7 @@ function suitableNode(view: StoreView, name: string): NodeRow {
   const [best] = view
     .nodes()
     .filter((node) => node.spec.availability === NodeAvailability.active)
-    .filter((node) => (whyUnusable(node) ?? firstRefusal(view, slots, node)) === undefined)
+    .filter((node) => isReporting(node) && firstRefusal(view, slots, node) === undefined)
     .toSorted(
       (left, right) =>
         lacksCopy(left) - lacksCopy(right) || loadOf(view, left) - loadOf(view, right),
@@ -178,13 +172,7 @@ function suitableNode(view: StoreView, name: string): NodeRow {
 }
 
 function usable(node: NodeRow): NodeRow {
-  const why = whyUnusable(node);
-  if (why !== undefined) throw refused(`node ${nodeName(node)} ${why}`);
+  const name = nodeName(node);
+  if (!isReporting(node)) throw refused(`node ${name} or its Docker Engine is not available`);
   return node;
-}
-
-function whyUnusable(node: NodeRow): string | undefined {
-  if (!isReporting(node)) return 'or its Docker Engine is not available';
-  const isCurrent = nodeHasFeature(node.status.description?.levelMax ?? 0, 'volumeImports');
-  return isCurrent ? undefined : 'runs an older release: upgrade it';
 }

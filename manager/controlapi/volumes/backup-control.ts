@@ -62,7 +62,6 @@ import type { VolumeParts } from './survey.ts';
 import { ownsVolume } from '../../releases/owners.ts';
 import { isSnapshotOf } from '../../store/tables/volumes.ts';
 import { missingBackupNote } from '../../volumes/rules/lost-backup.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 
 const passwordBytes = 24;
 
@@ -116,13 +115,12 @@ export class BackupControl implements VolumeBackupApi {
     const { proposer, ca, calendar, refusal } = this.#parts;
     await proposer.barrier(context.signal);
     // The check creates a repository, which must not be left with a password that was never stored.
-    checkFeatureLevel(this.#view, 'volumes', 'backups need');
     const refused = refusal?.();
     if (refused !== undefined) throw refused;
     const row = backupRepository(this.#view);
     const generated = ca.entropy.bytes(passwordBytes).toBase64().replaceAll(/[+/]/g, 'x');
     const given = { stored: row?.spec, generated, calendar, nowMs: this.#nowMs };
-    const wanted = repositorySpec(request, { ...given, level: this.#view.level });
+    const wanted = repositorySpec(request, given);
     const isGenerated = row === undefined && request.Password === undefined;
     const check = (create: boolean): Promise<boolean> =>
       this.#check(wanted, { isGenerated, create }, context.signal);

@@ -11,7 +11,6 @@ import { nodeName } from '../../volumes/rules/copies.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { missingBackupNote } from '../../volumes/rules/lost-backup.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { newestWarning, shrinkWarning } from '../../volumes/backup/shrunk-snapshot.ts';
@@ -67,12 +66,9 @@ export class RestoreStarter {
       await submitChange(this.#parts, context, (view) => {
         const plan = planRestore(view, { ...target, to: node.id });
         const startedAtMs = Math.max(view.clusterMs, Math.floor(wallMs()));
-        const stack = hasFeature(view, 'restoreUndo') ? Stack : '';
         const missedRuns = runsAfter(view, name, snapshot.timeMs);
         const { timeMs: atMs, sizeBytes } = snapshot;
-        const restored = hasFeature(view, 'restoredBackups')
-          ? newBackupSuccess({ snapshot: snapshot.id, atMs, sizeBytes })
-          : undefined;
+        const restored = newBackupSuccess({ snapshot: snapshot.id, atMs, sizeBytes });
         return {
           reason: reasonWith('volume restore', `${name} from snapshot ${snapshot.id.slice(0, 8)}`),
           reads: readVolume(view, name),
@@ -81,7 +77,7 @@ export class RestoreStarter {
             id,
             snapshot: snapshot.id,
             startedAtMs,
-            stack,
+            stack: Stack,
             missedRuns,
             restored,
           }),

@@ -12,11 +12,9 @@ import {
   stopsTasks,
   volumesOfOperation,
 } from '../../volumes/rules/changes.ts';
-import { homeNode } from '../../volumes/rules/copies.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { isPastCancel } from '../../volumes/rules/standby/conversions.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { canUndo } from './restore-plan.ts';
 
 /** Ends the volume's move, restore or backup. A move can end at any time, and the others until they stop the tasks. */
 export function cancelChange(
@@ -35,13 +33,8 @@ export function cancelChange(
   if (kind === 'backup' && stopsTasks(row))
     throw refused(`the backup of volume ${name} is in its last pass, and cannot be cancelled`);
   if (kind === 'restore' && stopsTasks(row)) {
-    const home = homeNode(view, row);
-    const undo =
-      home && canUndo(view, home)
-        ? `: when it has ended, run "shoal volume restore ${shellQuote(name)} --undo"`
-        : '';
     throw refused(
-      `the restore of volume ${name} is already swapping the content, and cannot be cancelled${undo}`,
+      `the restore of volume ${name} is already swapping the content, and cannot be cancelled: when it has ended, run "shoal volume restore ${shellQuote(name)} --undo"`,
     );
   }
   const failure = { code: 'cancelled', error: 'it was cancelled' } as const;

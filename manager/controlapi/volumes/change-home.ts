@@ -32,7 +32,6 @@ import {
 import { adoptableImages, adoptImage } from './adopt-image.ts';
 import { missedFields, runsAfter } from '../../releases/missed-jobs.ts';
 import { isLeftover } from './remove-copies.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { holdsData } from '../../volumes/rules/vanished.ts';
 
 /** `from` is absent for an adoption. */
@@ -173,7 +172,7 @@ function homeChange(
   const isStale = copy?.State === 'stale' && !copy.Empty;
   if (isStale && volumeRow(view, name)?.placementVersion !== survey.row?.placementVersion)
     throw changedMeanwhile(name);
-  const hadData = isStale && hasFeature(view, 'vanishedData') && holdsData(copyOn(node, name));
+  const hadData = isStale && holdsData(copyOn(node, name));
   const verb = from === undefined ? 'adopt' : 'recover';
   const nowMs = Math.max(view.clusterMs, wallMs);
   const active = activeOperation(volumeRow(view, name));

@@ -29,7 +29,6 @@ import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { requireStorage } from '../../volumes/backup/node-jobs.ts';
 import {
-  canCheck,
   checkingNode,
   RepositoryChecks,
   type RepositoryChecksParts,
@@ -39,7 +38,6 @@ import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { snapshotView } from './backup-views.ts';
 import { findSnapshot } from './restore-plan.ts';
 import { errorWithOutput } from '../../volumes/rules/command-output.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 
 const keepAliveMs = 10_000;
 const pollMs = 500;
@@ -86,7 +84,6 @@ export class CheckControl implements BackupCheckApi {
     const { proposer, ca, leaderNodeId } = this.#parts;
     await proposer.barrier(context.signal);
     requireStorage(this.#view);
-    checkFeatureLevel(this.#view, 'backupCare', 'checks of backups need');
     if (isRestoring(this.#view) || isRehearsal(this.#view))
       throw refused(
         'a check may change the repository, so it runs neither during a restore of the cluster nor in a rehearsal',
@@ -94,11 +91,6 @@ export class CheckControl implements BackupCheckApi {
     const target = cleanPath(name);
     const node = checkingNode(this.#view, target, leaderNodeId());
     if (node === undefined) throw new ShoalError('unavailable', 'the cluster has no leader');
-    if (!canCheck(this.#view, node))
-      throw new ShoalError(
-        'notImplemented',
-        `node ${nodeName(node)} runs an older release, which cannot check backups: upgrade it`,
-      );
     const parts: RepositoryChecksParts = {
       proposer,
       streams: this.#streams,

@@ -1,7 +1,6 @@
 import { refused } from '../../../common/pure/errors.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import type { BackupStatus } from '../../../proto/http/volume-backups.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { awaitsProof } from '../../volumes/rules/backup-checks.ts';
 import { clusterTarget, storedBackups } from '../../volumes/rules/backups.ts';
 import { isStateBehind } from '../../releases/stored-state.ts';
@@ -30,7 +29,7 @@ export function clusterBackupRequest(view: StoreView, isQuick: boolean): Change<
   const stored = storedBackups(view, clusterTarget);
   invariant(stored !== undefined, 'a repository has a backup state');
   const requested = stored.state.requested + 1;
-  const skipsProof = isQuick && hasFeature(view, 'quickBackups') && !awaitsProof(stored.state);
+  const skipsProof = isQuick && !awaitsProof(stored.state);
   const state = { ...stored.state, requested, quickRequest: skipsProof ? requested : 0 };
   const reason = reasonWith('backup requested', 'the cluster');
   return {

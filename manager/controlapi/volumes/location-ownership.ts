@@ -5,7 +5,6 @@ import type { SetRepositoryRequest } from '../../../proto/http/volume-backups.ts
 import { backupRepository } from '../../volumes/rules/backups.ts';
 import { otherOwner, ownClaim } from '../../volumes/rules/location-owner.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { LocationGuard } from '../../volumes/backup/location-guard.ts';
 import { isDown } from '../../store/node-status.ts';
@@ -38,7 +37,7 @@ export async function withOwner(
     onlySchedules(stored, spec, request)
   )
     return { ...spec, takenOverAtMs: stored.takenOverAtMs };
-  if (guard === undefined || !hasFeature(view, 'clusterRestores')) {
+  if (guard === undefined) {
     await check(true);
     return spec;
   }
@@ -49,7 +48,7 @@ export async function withOwner(
   if (!wasUsed || isRehearsal(view)) return spec;
   const takenOverAtMs = stored?.location === spec.location ? stored.takenOverAtMs : 0;
   const held = await guard.holder(spec, parts.nodeId, signal);
-  // Release 0.3.0 stores no claim. Backups that the stored password opens have the stored owner, also after they were moved.
+  // A location that 0.3.0 has written holds no claim. Backups that the stored password opens have the stored owner, also after they were moved.
   const unnamed =
     stored?.masterPassword === spec.masterPassword ? stored.otherOwner : 'another cluster';
   const owner = held === undefined ? unnamed : otherOwner(ownClaim(view, takenOverAtMs), held);

@@ -11,9 +11,7 @@ import {
 import type { SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
 import { formatRetention, parseRetention } from '../../volumes/rules/retention.ts';
 import { cleanPattern } from '../../specs/cron-labels.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { patternProblem } from '../validate/cron.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 import type { BackupStorage } from '../../volumes/backup/repositories.ts';
 
 const remoteLocation = /^(?:s3|sftp|rest|b2|azure|gs|swift|rclone):./;
@@ -24,7 +22,6 @@ export interface RepositoryContext {
   readonly generated: string;
   readonly calendar: Calendar;
   readonly nowMs: number;
-  readonly level: number;
 }
 
 /**
@@ -48,8 +45,7 @@ export function repositorySpec(
     skipsReading:
       request.ReadData === undefined ? stored?.skipsReading === true : !request.ReadData,
     ...checkedSchedules(request, context),
-    locationSinceMs:
-      isMoved && hasFeature(context, 'risks') ? context.nowMs : (stored?.locationSinceMs ?? 0),
+    locationSinceMs: isMoved ? context.nowMs : (stored?.locationSinceMs ?? 0),
   });
   if (encodeBackupRepositorySpec(spec).length > limits.backupRepositoryBytes) {
     refuseInput(
@@ -88,7 +84,6 @@ function checkedSchedules(
   context: RepositoryContext,
 ): Pick<BackupRepositorySpec, 'defaultSchedule' | 'defaultKeep' | 'clusterSchedule'> {
   const { stored = newBackupRepositorySpec({}) } = context;
-  if (Schedule || Keep) checkFeatureLevel(context, 'risks', '--schedule and --keep need');
   const checked = (what: string, given: string): string => {
     const pattern = cleanPattern(given);
     const problem = pattern === '' ? undefined : patternProblem(pattern, context);

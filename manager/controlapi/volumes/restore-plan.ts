@@ -24,7 +24,6 @@ import {
 } from '../../volumes/rules/copies.ts';
 import { cleanPath, isHostPath } from '../../volumes/rules/policy.ts';
 import { slotsUsing, volumeGroup, volumeRow } from '../../volumes/rules/users.ts';
-import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
 import { createOp } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -80,7 +79,7 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   if (row && !(isInPlace && pairReportOf(node, row)?.isServing)) refuseIfPairSurvives(view, row);
   const consequences = isInPlace
     ? [
-        `The content of volume ${name} on ${nodeName(node)} is replaced. ${fateText(view, node)}`,
+        `The content of volume ${name} on ${nodeName(node)} is replaced. ${keptText}`,
         ...(services === '' ? [] : [`The tasks of ${services} stop for a moment.`]),
       ]
     : recoveryConsequences(view, row, { name, node });
@@ -116,22 +115,11 @@ function planPath(view: StoreView, plan: Omit<RestorePlan, 'consequences'>): Res
   return { ...plan, consequences };
 }
 
-/** True if the node keeps what a restore replaces, and the managers can bring that back. */
-export function canUndo(view: StoreView, { status }: NodeRow): boolean {
-  const levelMax = status.description?.levelMax ?? 0;
-  return hasFeature(view, 'restoreUndo') && nodeHasFeature(levelMax, 'restoreUndo');
-}
-
 /** True if a restore on the node replaces data and can be undone. */
 export function keepsReplaced(view: StoreView, name: string, node: NodeRow): boolean {
   const [row, copy] = [volumeRow(view, name), copyOn(node, name)];
-  if (copy?.empty !== false || !canUndo(view, node)) return false;
+  if (copy?.empty !== false) return false;
   return row === undefined || row.home.nodeId === node.id || standingOf(row, copy) !== 'partial';
-}
-
-function fateText(view: StoreView, node: NodeRow): string {
-  if (canUndo(view, node)) return keptText;
-  return `Everything written since the snapshot is lost: an undo needs Shoal 0.4.0 on ${nodeName(node)} and on every manager.`;
 }
 
 /** @throws ShoalError `invalidArgument` */

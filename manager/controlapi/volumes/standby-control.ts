@@ -9,7 +9,6 @@ import type { StoreView } from '../../store/view.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { checkFeatureLevel } from '../validate/labels.ts';
 import { addChange, growChange, removeChange } from './standby-changes.ts';
 import { checkDataFits } from './standby-fit.ts';
 import { overrideChange } from './standby-override.ts';
@@ -42,7 +41,6 @@ export class StandbyControl implements StandbyApi {
     const [{ verb, names, sizeBytes }, { signal }] = [order, context];
     const id = order.isDryRun ? '' : newServiceId();
     const compute = (view: StoreView): Change<StandbyChange> => {
-      checkFeatureLevel(view, 'standbys', 'standbys need');
       const rows = names.map((name) => findVolume(view, name, verb));
       const startedAtMs = Math.max(view.clusterMs, Math.floor(wallMs()));
       return changes[verb](view, { ...order, rows, start: { id, startedAtMs } });

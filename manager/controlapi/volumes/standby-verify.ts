@@ -7,7 +7,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { putHome, readVolume } from '../../volumes/rules/changes.ts';
 import { standbyState } from '../../volumes/rules/standby/state.ts';
-import { nodesOf, olderPart, withComparison } from '../../volumes/rules/standby/trust.ts';
+import { withComparison } from '../../volumes/rules/standby/trust.ts';
 import type { FoundOrder } from './standby-changes.ts';
 import { describePair } from './standby-plans.ts';
 
@@ -37,8 +37,6 @@ export function verifyChange(view: StoreView, { rows, start }: FoundOrder): Chan
 }
 
 function whyNotNow(view: StoreView, row: VolumeRow): string | undefined {
-  const older = olderPart(view, nodesOf(view, row));
-  if (older !== undefined) return `${older} runs an older release; run "shoal cluster upgrade"`;
   const { state, reason } = standbyState(view, row) ?? {};
   return state === 'in-sync'
     ? undefined

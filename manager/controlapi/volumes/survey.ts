@@ -1,7 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { VolumeQuery } from '../../../proto/ports/volume-api.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { NodeState, type VolumeCopy } from '../../../proto/gen/objects.ts';
 import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
@@ -126,8 +125,6 @@ async function askNode(
   signal: AbortSignal,
 ): Promise<NodeAnswer> {
   if (status.state === NodeState.nodeDown) return 'it is down';
-  if (status.description?.capabilities.includes(Capability.volumes) === false)
-    return 'it runs an older release of Shoal';
   try {
     const request = newInspectVolumesRequest({ names: [...names], measure, digest, contents });
     const options = { signal, deadlineMs: deadlines.volumeInspectMs };

@@ -6,11 +6,10 @@ import type { UndoRequest, UndoResponse } from '../../../proto/http/volume-resto
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import { rollbackNotes } from '../../releases/data-rollback.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { checkAnswered, checkUnchanged } from './checks.ts';
-import { canUndo, checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
+import { checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
 import { surveyVolume, type VolumeParts } from './survey.ts';
 import type { StoreView } from '../../store/view.ts';
 import { missedJobNotes, runsAfter } from '../../releases/missed-jobs.ts';
@@ -31,11 +30,7 @@ export async function undoRestore(
       `volume ${name} has no home: choose a copy with "shoal volume adopt ${shellQuote(name)} NODE"`,
     );
   const target = { name, to: '', ownNodeId: '' };
-  const { node, consequences } = planRestore(parts.proposer.view, target);
-  if (!canUndo(parts.proposer.view, node))
-    throw refused(
-      `undoing a restore needs Shoal 0.4.0 on every manager and on node ${nodeName(node)}, and an older node keeps nothing`,
-    );
+  const { consequences } = planRestore(parts.proposer.view, target);
   checkAnswered(survey, Home);
   const kept = Copies.find(({ State }) => State === 'home')?.Replaced ?? [];
   // The latest restore may have run on an earlier home.

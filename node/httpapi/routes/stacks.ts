@@ -68,7 +68,7 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
       'POST /shoal/stacks/:name/plan',
       async (call) => {
         const body = await call.body();
-        // In every release, `compose pull` asks for a plan whose questions it does not read.
+        // `compose pull` omits `KnowsConsent`, because it does not read the plan's questions.
         const project = { ...projectOf(call, body), isPull: !body.flag('KnowsConsent') };
         return await stacks().plan(callerOf(call), call.params.name, project);
       },

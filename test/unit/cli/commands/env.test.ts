@@ -22,7 +22,7 @@ beforeEach(() => {
   web = { environment: { URL: 'db://app:${PW}@db' } };
 });
 
-/** Returns all that a command prints. `isOld` leaves out what a client of 0.4.0 does not send. */
+/** Returns all that a command prints. With `isOld`, a deploy stores no record of its variables, as 0.4.0 did not. */
 async function shoal(
   verb,
   { files = {}, shell = {}, input = '', token, isOld, words = [], ...flags } = {},
@@ -178,11 +178,6 @@ describe('stored variables', () => {
     await shoal(env.runEnvImport, dotenv('URL=db://${PW}@db'));
     expect(await shoal(env.runEnvImport, dotenv('PW=${VAULT}'))).toContain('would lose');
     expect(await stored()).toEqual({ PW: 'hunter2', URL: 'db://hunter2@db' });
-  });
-
-  test('refuse an older client', async () => {
-    await set('PW=1');
-    expect(await deploy({ isOld: true })).toMatch(/this client would ignore.*exit 1$/s);
   });
 
   test('reach a preview by the longest pattern, and no other stack', async () => {

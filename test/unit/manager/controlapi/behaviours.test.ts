@@ -11,7 +11,6 @@ import {
   PublishMode,
   RestartCondition,
 } from '../../../../proto/gen/specs.ts';
-import { admit } from '../../../lib/manager/admission.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
@@ -79,16 +78,6 @@ describe('shoal.ports.address', () => {
     ]);
   });
 
-  test('an old node prevents a new address, but not an update that keeps one', () => {
-    const rig = new HomesRig();
-    const options = withLabel(' 127.0.0.1:81:80/TCP,\r\n');
-    rig.create('db', options);
-    rig.nodeDescription('n3', { capabilities: ['labels'] });
-    expect(() => rig.create('other', options)).toThrow('upgrade or remove the node n3');
-    rig.changeWhileEmpty('db', { ...options, replicas: 3 });
-    expect(rig.running('db').toSorted()).toEqual(['1@n1', '2@n2']);
-  });
-
   test('a label that an older release stored has no effect, and a warning says so', () => {
     const rig = new HomesRig();
     const options = withLabel('nonsense');
@@ -104,17 +93,6 @@ test.each([
   ['shoal.container-name', 'a b', 'must be a name'],
 ])('%s=%s is refused', (name, value, message) => {
   expect(() => new HomesRig().create('db', { labels: { [name]: value } })).toThrow(message);
-});
-
-test.each([
-  ['shoal.dns.self', 'true'],
-  ['shoal.depends-on', 'other:started'],
-])('%s=%s needs cluster level 3', (name, value) => {
-  const old = new Proxy(new HomesRig().view, {
-    get: (target, key) => (key === 'level' ? 2 : (target[key]?.bind?.(target) ?? target[key])),
-  });
-  const spec = volumeSpec('db', { mounts: [], labels: { [name]: value } });
-  expect(() => admit(old, { kind: 'create', id: 'db', spec })).toThrow('upgrade all managers');
 });
 
 test('a starting task waits for its health and resolves to itself, until it runs', async () => {

@@ -7,10 +7,6 @@ import { NotifyRig, problem } from '../../../lib/manager/notify-rig.ts';
 import { simBootstrap } from '../../../sim/machines/bootstrap.ts';
 import { calmOptions } from '../../../sim/runner/options.ts';
 
-test('a name needs level 7', () => {
-  expect(() => renameClusterChange({ level: 6 }, 'production')).toThrow('upgrade all managers');
-});
-
 test("a notification names the cluster, or else a manager's address", async () => {
   const rig = new NotifyRig();
   const bootstrap = simBootstrap('n1', seededRandom(1), calmOptions(1));

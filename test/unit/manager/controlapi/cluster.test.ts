@@ -1,9 +1,10 @@
 // Uses the settings of the cluster as the HTTP API does, over a real store, and shows which are refused.
-import { beforeEach, expect, test, vi } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { ControlApi } from '../../../../manager/controlapi/control-api.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
 import {
   newAuthority,
   newAuthorityKeys,
@@ -29,7 +30,7 @@ beforeEach(() => {
   const cluster = newCluster({
     id: 'c',
     spec: clusterSpec,
-    lifecycle: newClusterLifecycle({ level: 1 }),
+    lifecycle: newClusterLifecycle({ level: newestLevel }),
   });
   const keys = newAuthorityKeys({ workerJoinToken: 'w', managerJoinToken: 'm' });
   rig.proposer.fixture.change({
@@ -77,8 +78,7 @@ test('the cluster is updated in sequence only', async () => {
   });
 });
 
-test('autolock needs cluster level 2, and other updates keep its key', async () => {
-  const submit = vi.spyOn(rig.proposer, 'submit');
+test('other updates keep the key of autolock', async () => {
   const update = async (autoLockManagers: boolean, unlockKey = false): Promise<string> => {
     const { meta } = await rig.api.getCluster(context);
     const spec = { ...clusterSpec, autoLockManagers };
@@ -88,7 +88,6 @@ test('autolock needs cluster level 2, and other updates keep its key', async () 
   expect(await update(false, true)).toBe('');
   const key = await update(true);
   expect(key).toMatch(/^SWMKEY-1-/);
-  expect(submit).toHaveBeenCalledTimes(2);
   expect(await update(true)).toBe(key);
   expect(await update(false)).toBe('');
 });

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 
-import { Capability } from '../../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { HistoryControl } from '../../../../manager/controlapi/usage/history-control.ts';
 import { mergeHistory } from '../../../../manager/controlapi/usage/merge-history.ts';
@@ -53,9 +52,8 @@ test('leaves off the steps that a node has yet to sample, and ignores impossible
 
 function start() {
   const rig = new ControlRig();
-  for (const id of ['a', 'down', 'old', 'slow']) {
-    const capabilities = id === 'old' ? [] : [Capability.history];
-    const description = objects.newNodeDescription({ hostname: id, capabilities });
+  for (const id of ['a', 'down', 'slow']) {
+    const description = objects.newNodeDescription({ hostname: id });
     const state = id === 'down' ? objects.NodeState.nodeDown : objects.NodeState.nodeReady;
     rig.proposer.fixture.node(id, { status: objects.newNodeStatus({ state, description }) });
   }
@@ -75,7 +73,6 @@ function start() {
 
 const Missing = [
   { Hostname: 'down', Reason: 'it is down' },
-  { Hostname: 'old', Reason: 'it runs an older release of Shoal' },
   { Hostname: 'slow', Reason: 'it did not respond within 2 s' },
 ];
 

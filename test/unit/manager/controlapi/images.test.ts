@@ -39,18 +39,16 @@ function cluster() {
     { state = NodeState.nodeReady, architecture = 'x86_64', ...more } = {},
   ) => {
     const platform = newPlatform({ os: 'linux', architecture });
-    const capabilities = ['images'];
     const description = newNodeDescription({
       hostname,
       platform,
-      capabilities,
+      capabilities: ['images'],
       engineAvailable: true,
       ...more,
     });
     rig.proposer.fixture.node(hostname, { status: newNodeStatus({ state, description }) });
   };
   add('n1');
-  add('old', { capabilities: [] });
   return { rig, add };
 }
 
@@ -94,16 +92,17 @@ describe('pushed images', () => {
   }
 
   test('a push reports each node that gets no copy', async () => {
-    const { add, push } = pushing();
+    const { rig, add, push } = pushing();
     add('arm', { architecture: 'aarch64' });
     add('down', { state: NodeState.nodeDown });
     add('dying');
+    rig.proposer.fixture.node('new', { status: newNodeStatus({ state: NodeState.nodeReady }) });
     expect((await push(1)).toSorted()).toEqual([
       'arm skipped the node is linux/arm64',
       'down skipped the node is down',
       'dying failed the node does not respond',
       'n1 done has the image',
-      'old skipped the node runs an older release of Shoal',
+      'new skipped the node has not connected yet',
     ]);
   });
 
@@ -242,7 +241,7 @@ describe('pushed images', () => {
     await push(1);
     await rig.create(running('app'));
     await report('n1', false);
-    add('new', { capabilities: ['image-archives'] });
+    add('new');
     const [clock, stop, store, assigned] = [new VirtualClock(), new AbortController(), {}, []];
     const unary = async (_, { archives = [] }) => {
       assigned.push(...archives);
@@ -256,7 +255,8 @@ describe('pushed images', () => {
     await report('new', true);
     store.wake();
     await clock.advance(1000);
-    expect(assigned).toMatchObject([{ image: `app:latest@${idOf(1)}` }]);
+    const archive = { image: `app:latest@${idOf(1)}` };
+    expect(assigned).toMatchObject([archive, archive]);
     stop.abort();
     await job;
   });
@@ -289,7 +289,7 @@ describe('pushed images', () => {
     add('late');
     await images.reportImage({ imageId, held: true }, as('late'));
     await images.reportImage({ imageId, held: false }, as('n1'));
-    const { holders } = await images.findImage({ imageId }, as('old'));
+    const { holders } = await images.findImage({ imageId }, as('n1'));
     expect(holders).toMatchObject([{ hostname: 'late' }]);
     await expect(images.findImage({ imageId }, as('removed'))).rejects.toThrow('not a node');
   });
@@ -299,11 +299,11 @@ describe('registry logins', () => {
   const login = { registry: ' https://Index.Docker.io/v1/ ', username: 'ann', password: 'one' };
   const encoded = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
 
-  async function withTask(image, { auth = '', nodeId = 'n1', state = TaskState.running } = {}) {
+  async function withTask(image, { auth = '', state = TaskState.running } = {}) {
     const { rig } = cluster();
     await rig.api.logins.put(context, login);
     const serviceId = await rig.create(running(image, auth));
-    const [desired, placement] = [newTaskDesired({ state }), newTaskPlacement({ nodeId })];
+    const [desired, placement] = [newTaskDesired({ state }), newTaskPlacement({ nodeId: 'n1' })];
     rig.proposer.fixture.task('t', { serviceId, desired, placement });
     const password = () => {
       const { view } = rig.proposer;
@@ -319,7 +319,6 @@ describe('registry logins', () => {
     ['nginx', { auth: encoded({ username: 'bob', password: 'own' }) }, 'own'],
     ['ghcr.io/ann/web', {}, undefined],
     ['nginx', { state: TaskState.shutdown }, undefined],
-    ['nginx', { nodeId: 'old' }, undefined],
   ])('a task of %s with %j gets the password %s', async (image, options, expected) => {
     expect((await withTask(image, options)).password()).toBe(expected);
   });

@@ -15,6 +15,7 @@ import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts
 import type { Decider } from '../../../../manager/store/decider.ts';
 import { evaluateSet } from '../../../../manager/store/evaluate.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
 import { encodeChangeSet, newChangeSet } from '../../../../proto/gen/changeset.ts';
 import {
   newAttachment,
@@ -44,10 +45,10 @@ let rig: ControlRig;
 const view = () => rig.proposer.view;
 const published = { endpoint: newEndpointSpec({ ports: [newPortConfig({ targetPort: 80 })] }) };
 
-function found(addressPools: readonly string[] = [], level = 2) {
+function found(addressPools: readonly string[] = []) {
   rig = new ControlRig();
   rig.ids = Array.from({ length: 20 }, (_, index) => `id${String(index)}`);
-  const lifecycle = newClusterLifecycle({ level, addressPools });
+  const lifecycle = newClusterLifecycle({ level: newestLevel, addressPools });
   const value = newCluster({ id: 'cluster', lifecycle });
   rig.proposer.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
 }
@@ -356,12 +357,5 @@ describe('tunnel addresses', () => {
     allocate();
     expect(addresses()).toEqual(['10.218.0.2/20', '10.218.0.3/20']);
     expect(view().claimCount('tunnel')).toBe(2);
-  });
-
-  test('are not given out at level 1', () => {
-    found([], 1);
-    addNode('n1', '');
-    allocate();
-    expect(addresses()).toEqual([undefined]);
   });
 });

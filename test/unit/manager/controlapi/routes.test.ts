@@ -1,6 +1,5 @@
 // HTTP routes through the control API over a real store: claims, ports, settings and reports.
 import { describe, expect, test } from 'vitest';
-import { Capability } from '../../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { predefinedNetworkIds } from '../../../../common/pure/network-kinds.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
@@ -9,6 +8,7 @@ import { RouteControl } from '../../../../manager/controlapi/routes/route-contro
 import { Freshness } from '../../../../manager/orchestrator/slot/freshness.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { servedRoutes } from '../../../../manager/specs/routes.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { newNodeRouteReport } from '../../../../proto/gen/routes.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
@@ -25,14 +25,14 @@ function published(publishedPort, fields = {}) {
   return { endpoint: specs.newEndpointSpec({ ports: [port] }) };
 }
 
-function start(level = 2) {
+function start() {
   const rig = new ControlRig();
   const { api, proposer } = rig;
   const { fixture, view } = proposer;
   const cluster = objects.newCluster({
     id: 'c1',
     spec: specs.newClusterSpec({ name: 'default', heartbeatPeriodNs: 5e9, nodeCertExpiryNs: 4e12 }),
-    lifecycle: objects.newClusterLifecycle({ level }),
+    lifecycle: objects.newClusterLifecycle({ level: newestLevel }),
   });
   const ingress = objects.newNetwork({
     id: 'net1',
@@ -74,29 +74,20 @@ const shop = labelled('shop', { host: 'shop.test' });
 describe('the default route', () => {
   const any = labelled('any', { host: '*' });
 
-  test('belongs to one service, and names the nodes that are too old for it', async () => {
-    const { create, update, fixture } = start(4);
+  test('belongs to one service', async () => {
+    const { create } = start();
     await create(any);
     await expect(create(labelled('twin', { host: 'a.test,*' }))).rejects.toThrow(
       'service any already has the default route',
     );
-    const status = objects.newNodeStatus({
-      description: objects.newNodeDescription({ hostname: 'old' }),
-    });
-    const value = objects.newNode({ id: 'n1', spec: specs.newNodeSpec(), status });
-    fixture.change({ ops: [createOp({ kind: 'node', value })] });
-    expect(await update(any)).toEqual([
-      'node old cannot serve the default route and answers 404: upgrade Shoal there',
-    ]);
   });
 
   test.each([
-    [3, {}, 'a default route needs a newer version of Shoal on every manager'],
-    [4, { path: '/api' }, 'which takes every path'],
-    [4, { tls: 'auto' }, 'has no name to issue a certificate for'],
-    [4, { host: 'a.test', 'redirect-from': '*' }, 'must not be a wildcard'],
-  ])('is refused at level %i with %j', async (level, labels, message) => {
-    await expect(start(level).create(labelled('any', { host: '*', ...labels }))).rejects.toThrow(
+    [{ path: '/api' }, 'which takes every path'],
+    [{ tls: 'auto' }, 'has no name to issue a certificate for'],
+    [{ host: 'a.test', 'redirect-from': '*' }, 'must not be a wildcard'],
+  ])('is refused with %j', async (labels, message) => {
+    await expect(start().create(labelled('any', { host: '*', ...labels }))).rejects.toThrow(
       message,
     );
   });
@@ -261,34 +252,23 @@ describe('a routed service', () => {
       'a service on the host network cannot have the label shoal.http.host',
     );
   });
-
-  test('is refused at cluster level 1, like the settings', async () => {
-    const { create, configure } = start(1);
-    await expect(create(shop)).rejects.toThrow('label shoal.http.host needs a newer version');
-    await expect(configure({ httpPort: 81 })).rejects.toMatchObject({ code: 'levelTooLow' });
-  });
 });
 
-test.each([1, 2])(
-  'labels that an older release stored do not stop updates at level %i',
-  async (level) => {
-    const { api, fixture, update } = start(level);
-    const old = labelled('old', { host: 'not a/name', port: 'web' });
-    fixture.service('old', { spec: old });
-    expect(await update({ ...old, mode: spec('old', {}, 5).mode })).toEqual([
-      expect.stringContaining('label shoal.http.host was stored by an older version'),
-    ]);
-    expect(await api.routes.list(context)).toEqual([]);
-    expect(await update(labelled('old', { port: 'web' }))).toEqual([
-      'label shoal.http.port has no effect without shoal.http.host',
-    ]);
-  },
-);
+test('labels that an older release stored do not stop updates', async () => {
+  const { api, fixture, update } = start();
+  const old = labelled('old', { host: 'not a/name', port: 'web' });
+  fixture.service('old', { spec: old });
+  expect(await update({ ...old, mode: spec('old', {}, 5).mode })).toEqual([
+    expect.stringContaining('label shoal.http.host was stored by an older version'),
+  ]);
+  expect(await api.routes.list(context)).toEqual([]);
+  expect(await update(labelled('old', { port: 'web' }))).toEqual([
+    'label shoal.http.port has no effect without shoal.http.host',
+  ]);
+});
 
-test('rollout labels need level 3, and have no effect if an older release stored them', async () => {
-  const { fixture, create, update } = start(2);
-  const labels = new Map([...shop.labels, ['shoal.update.canary', '5%:2m']]);
-  await expect(create({ ...shop, labels })).rejects.toThrow('shoal.update.canary needs a newer');
+test('rollout labels have no effect if an older release stored them', async () => {
+  const { fixture, update } = start();
   const old = spec('old', { labels: new Map([['shoal.update.canary', 'soon']]) });
   fixture.service('old', { spec: old });
   expect(await update(old)).toEqual([
@@ -328,9 +308,8 @@ describe('the settings', () => {
 
 test('an inspection sums the counts of the nodes, and names those with a problem', async () => {
   const { rig, fixture, create, configure } = start();
-  for (const id of ['a', 'b', 'lost', 'old']) {
-    const capabilities = id === 'old' ? [] : [Capability.labels];
-    const description = objects.newNodeDescription({ hostname: id, capabilities });
+  for (const id of ['a', 'b', 'lost']) {
+    const description = objects.newNodeDescription({ hostname: id });
     fixture.node(id, {
       status: objects.newNodeStatus({ state: objects.NodeState.nodeReady, description }),
     });
@@ -352,7 +331,6 @@ test('an inspection sums the counts of the nodes, and names those with a problem
       'no healthy task: requests get 503',
       'node b: port 81 is taken',
       'node lost did not report: no session',
-      'node old serves no routes: upgrade Shoal there',
     ],
   });
   await expect(routes.inspect(context, 'db')).rejects.toMatchObject({ code: 'notFound' });
@@ -361,19 +339,12 @@ test('an inspection sums the counts of the nodes, and names those with a problem
 describe('guards', () => {
   const guarded = (labels, fields?) => labelled('shop', { host: 'shop.test', ...labels }, fields);
 
-  test('and their settings need cluster level 3', async () => {
-    const { create, configure } = start();
-    await expect(create(guarded({ 'max-body': '1m' }))).rejects.toThrow(
-      'shoal.http.max-body needs',
-    );
-    await expect(configure({ proxyProtocolFrom: ['10.0.0.1'] })).rejects.toThrow(
-      'upgrade all managers',
-    );
-    await expect(start(3).configure({ proxyProtocolFrom: ['lb'] })).rejects.toThrow('sender "lb"');
+  test('refuse a sender of the PROXY protocol that is no address', async () => {
+    await expect(start().configure({ proxyProtocolFrom: ['lb'] })).rejects.toThrow('sender "lb"');
   });
 
   test('are a problem of the route if an older release stored them', async () => {
-    const { api, fixture } = start(3);
+    const { api, fixture } = start();
     const route = specs.newHttpRoute({ hosts: ['shop.test'], port: 80 });
     fixture.service('shop', { spec: guarded({ allow: '10.0.0.1' }, { route }) });
     expect((await api.routes.list(context))[0].Problems).toContainEqual(
@@ -382,7 +353,7 @@ describe('guards', () => {
   });
 
   test('claim the hosts that redirect', async () => {
-    const { create } = start(3);
+    const { create } = start();
     await create(guarded({ 'redirect-from': 'old.test' }));
     await expect(create(labelled('a', { host: 'old.test' }))).rejects.toThrow(
       'service shop already',
@@ -393,36 +364,30 @@ describe('guards', () => {
   });
 
   test('need a secret with users, and keep it from being removed', async () => {
-    const { api, create, update } = start(3);
+    const { api, create, update } = start();
     for (const [name, text] of Object.entries({ users: 'ann:hunter2', bad: 'hunter2' })) {
       const data = new TextEncoder().encode(text);
       await api.files.secret.create(context, { spec: specs.newSecretSpec({ name }), data });
     }
-    await expect(create(guarded({ auth: 'secret:none' }))).rejects.toThrow('secret none not found');
-    await expect(create(guarded({ auth: 'secret:bad' }))).rejects.toThrow(
+    await expect(create(guarded({ auth: 'secret:none', tls: 'off' }))).rejects.toThrow(
+      'secret none not found',
+    );
+    await expect(create(guarded({ auth: 'secret:bad', tls: 'off' }))).rejects.toThrow(
       /but line 1 is not user:password$/,
     );
-    await create(guarded({ auth: 'secret:users' }));
+    await create(guarded({ auth: 'secret:users', tls: 'off' }));
     await expect(api.files.secret.remove(context, 'users')).rejects.toThrow('shop');
-    await update(shop);
+    await update(guarded({ open: 'true' }));
     await api.files.secret.remove(context, 'users');
   });
 
-  test('name a published port that bypasses them, and a node that cannot enforce them', async () => {
-    const { api, fixture, create, update } = start(3);
-    const description = objects.newNodeDescription({
-      hostname: 'old',
-      capabilities: [Capability.labels],
-    });
-    fixture.node('n9', { status: objects.newNodeStatus({ description }) });
+  test('name a published port that bypasses them', async () => {
+    const { api, create, update } = start();
     await create(shop);
     expect(await update(guarded({ allow: '10.0.0.1' }, published(8080)))).toContainEqual(
       expect.stringContaining("port 8080 goes around the route's guards, and is open to everyone"),
     );
     const [route] = await api.routes.list(context);
     expect(route.Guards).toEqual(['allow=10.0.0.1']);
-    expect(route.Problems).toContainEqual(
-      expect.stringContaining('node old cannot enforce guards'),
-    );
   });
 });

@@ -11,10 +11,10 @@ import { describe, expect, test } from 'vitest';
 import { serviceView } from '../../../../manager/controlapi/views.ts';
 import { createOp, homeOf, putOp } from '../../../../manager/store/ops.ts';
 import { replicasOf } from '../../../../manager/store/replicas.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
 import { newCluster, newClusterLifecycle, newServiceScale } from '../../../../proto/gen/objects.ts';
 import { newClusterSpec, newGlobalMode, newServiceMode } from '../../../../proto/gen/specs.ts';
 import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
-import { admit } from '../../../lib/manager/admission.ts';
 import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
@@ -96,31 +96,19 @@ describe('labels', () => {
     expect(isExclusive(rig.serviceNamed('one').current.spec)).toBe(true);
   });
 
-  test('need the cluster level', () => {
-    const { view, fixture } = new DeciderRig();
-    const value = newCluster({
-      id: 'c',
-      spec: newClusterSpec(),
-      lifecycle: newClusterLifecycle({ level: 2 }),
-    });
-    fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
-    const request = { kind: 'create', id: 'web', spec: volumeSpec('web', options(byCpu)) };
-    expect(() => admit(view, request)).toThrow('label shoal.scale.max needs a newer version');
-  });
-
   test.each([
     ['shoal.scale.idle', '1D', '24h'],
     ['shoal.scale.down-after', '.5d', '12h'],
     ['shoal.update.canary', '10%:1d', '10%:24h'],
     ['shoal.http.rate-limit', '5/d', '5 / 24H'],
     ['shoal.http.rate-limit', '5/1m30s', '5/90s'],
-  ])('%s=%s needs level 4, and means %s', (name, form, oldForm) => {
-    const settings = (level: number, text: string) => {
+  ])('%s=%s means %s', (name, form, plain) => {
+    const settings = (text: string) => {
       const { view, fixture } = new DeciderRig();
       const value = newCluster({
         id: 'c',
         spec: newClusterSpec(),
-        lifecycle: newClusterLifecycle({ level }),
+        lifecycle: newClusterLifecycle({ level: newestLevel }),
       });
       fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
       const spec = volumeSpec('web', options({ min: '0', max: '3', rate: '5' }));
@@ -130,12 +118,11 @@ describe('labels', () => {
         .set(name, text);
       const { route, scaling, rollout } = withRollout(
         view,
-        withScaling(view, withRoute(view, { ...spec, labels })),
+        withScaling(withRoute(view, { ...spec, labels })),
       );
       return { route, scaling, rollout };
     };
-    expect(() => settings(3, form)).toThrow(`label ${name}: give the time in s, m or h`);
-    expect(settings(4, form)).toEqual(settings(3, oldForm));
+    expect(settings(form)).toEqual(settings(plain));
   });
 
   test('that an older release stored have no effect, and the update says so', () => {

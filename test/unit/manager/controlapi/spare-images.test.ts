@@ -137,9 +137,9 @@ test('runs one pull at a time, reports a slow one late, and ends it with its ser
   expect([pulls.length, rig.view.rows(Table.pulledImages).length]).toEqual([2, 1]);
 });
 
-test('passes over an older node, and waits for room on a disk', async () => {
+test('waits for room on a disk', async () => {
   create('web', web);
-  rig.nodeDescription('n3', { levelMax: 5 });
+  rig.nodeDescription('n3', { engineAvailable: false });
   onPull = () => ({ diskPercentMax: 75 });
   await lead();
   expect(risks()).toEqual([expect.stringContaining('disk of n2 would be more than 75 % full')]);

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 
-import { Capability } from '../../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { UsageControl } from '../../../../manager/controlapi/usage/usage-control.ts';
@@ -10,11 +9,9 @@ import { context, ControlRig } from '../../../lib/manager/control-rig.ts';
 function start() {
   const { proposer } = new ControlRig();
   const { fixture } = proposer;
-  for (const id of ['a', 'b', 'down', 'old', 'slow']) {
-    const capabilities = id === 'old' ? [] : [Capability.usage];
+  for (const id of ['a', 'b', 'down', 'slow']) {
     const description = objects.newNodeDescription({
       hostname: id,
-      capabilities,
       nanoCpus: 2e9,
       memoryBytes: 64,
     });
@@ -53,7 +50,6 @@ test('sums by service and by node, and names the nodes that are missing', async 
     ],
     Missing: [
       { Hostname: 'down', Reason: 'it is down' },
-      { Hostname: 'old', Reason: 'it runs an older release of Shoal' },
       { Hostname: 'slow', Reason: 'it did not respond within 5 s' },
     ],
   });
@@ -62,7 +58,7 @@ test('sums by service and by node, and names the nodes that are missing', async 
 test('nodes without a measurement of their disks do not fail the others', async () => {
   expect(await start().control.disks(context, [], 0)).toMatchObject({
     Disks: [{ Hostname: 'a', Users: [{ Remedy: expect.stringContaining('shoal volume prune') }] }],
-    Missing: ['measuring', 'down', 'older-release', 'unreachable'].map((Code) => ({ Code })),
+    Missing: ['measuring', 'down', 'unreachable'].map((Code) => ({ Code })),
   });
 });
 

@@ -411,10 +411,7 @@ describe('adopt', () => {
   });
 
   test('records at once that a stale copy has data, so that its loss is noticed', async () => {
-    const { adopt, row, fixture } = start({ a: { pg: live() }, b: { pg: sealed() } }, { pg: 'a' });
-    const lifecycle = objects.newClusterLifecycle({ level: 5 });
-    const value = objects.newCluster({ id: 'c1', spec: specs.newClusterSpec({}), lifecycle });
-    fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
+    const { adopt, row } = start({ a: { pg: live() }, b: { pg: sealed() } }, { pg: 'a' });
     await adopt('pg', 'b');
     expect(row('pg').home).toMatchObject({ nodeId: 'b', hadData: true });
   });

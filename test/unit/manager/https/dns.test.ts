@@ -141,10 +141,8 @@ describe('storing a provider', () => {
     expect(message).not.toContain('hunter2');
   });
 
-  test('needs a domain name, and managers that can store it', async () => {
+  test('needs a domain name', async () => {
     await expect(rig.setProvider('https://a.test')).rejects.toThrow('must be a domain name');
-    await using old = new HttpsRig(3);
-    await expect(old.setProvider('a.test')).rejects.toThrow('upgrade all managers');
   });
 });
 

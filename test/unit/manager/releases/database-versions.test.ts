@@ -500,12 +500,4 @@ describe('a rollback', () => {
     // That checkpoint follows the rollback, although its release is still the first.
     expect(await plan({ Data: true, Before: 3 })).toEqual(['restart']);
   });
-
-  test('beside an older manager returns everything, as the plan has said', async () => {
-    const rig = new Rig({ level: 6 });
-    await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
-    const { Plan, State } = await rig.release(failing);
-    expect(Plan.Warnings.at(-1).Message).toContain('until every manager runs Shoal 0.7.0');
-    expect([State, rig.version()]).toEqual(['rolled-back', 'Redis 8.6']);
-  });
 });

@@ -13,8 +13,8 @@ const second = { 'shoal.http.2.host': 'b.test', 'shoal.http.2.port': '81' };
 const site = (labels) => ({ web: { deploy: { labels: { ...first, ...labels } } } });
 
 /** Stores the labels as a release that does not know them. */
-async function storedUnchecked(labels, options = {}) {
-  const rig = new ReleasesRig(options);
+async function storedUnchecked(labels) {
+  const rig = new ReleasesRig();
   await rig.deploy(site({}));
   const { id, current } = rig.named('web');
   const spec = {
@@ -76,13 +76,6 @@ test('a deploy that changes something else warns once, and applies nothing', asy
   const { Plan } = await rig.deploy({ web: { ...site(second).web, image: 'web:2' } });
   expect(Plan.Warnings).toMatchObject([{ NoEffect: true }]);
   expect(routesOf(rig.named('web').current.spec)).toHaveLength(1);
-});
-
-test('the cure waits for all managers, because an older leader would not apply it', async () => {
-  const rig = await storedUnchecked(second, { level: 6 });
-  const { Plan } = await recreate(rig, site(second));
-  expect(Plan.Services[0].Changes).toEqual(['--force-recreate']);
-  expect(Plan.Warnings[0].Message).toContain('upgrade all managers, then run');
 });
 
 test('the cure checks a value that was stored unchecked', async () => {

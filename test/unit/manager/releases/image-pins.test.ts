@@ -11,7 +11,6 @@ import { newTaskStatus } from '../../../../proto/gen/objects.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
-import { newestLevel } from '../../../../manager/store/levels.ts';
 
 const [old, moved] = ['a', 'b'].map((one) => `sha256:${one.repeat(64)}`);
 let rig;
@@ -20,7 +19,6 @@ let digest;
 
 beforeEach(() => {
   rig = new ReleasesRig();
-  setNodeLevels(newestLevel);
   digest = undefined;
   rig.caller.lookUpImage = async () =>
     digest ? { kind: 'found', digest, platforms: [] } : { kind: 'unpinned', message: 'no answer' };
@@ -57,13 +55,6 @@ async function startPinner(answer = unary) {
   });
   await clock.settle();
   return clock;
-}
-
-function setNodeLevels(levelMax) {
-  for (const { id, status } of rig.view.nodes()) {
-    const value = { ...status, description: { ...status.description, levelMax } };
-    rig.fixture.change({ ops: [putValue(id, { kind: 'nodeStatus', value })] });
-  }
 }
 
 function updateImage(image) {
@@ -134,10 +125,7 @@ describe('after a failed lookup', () => {
 test('an unpinned image is named until the registry answers, and nothing restarts', async () => {
   const project = { db: {}, job: { deploy: { mode: 'replicated-job' } } };
   expect((await rig.deploy(project)).Plan.Warnings[0].Message).toMatch(/^no answer.*newer image/);
-  setNodeLevels(5);
   const clock = await startPinner();
-  expect(risks()[0]).toContain('older version');
-  setNodeLevels(newestLevel);
   await clock.advance(2000);
   const named = expect.stringContaining('not pinned to a digest (its registry does not answer)');
   expect(risks()).toEqual([named, named]);

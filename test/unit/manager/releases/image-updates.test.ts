@@ -155,7 +155,6 @@ describe('stack update', () => {
     ['acme/postgres:1', '', '', [], true],
     ['redis:8', '', '', []],
     ['redis:8', 'Redis 8.6', 'Redis 8.8', ['major/db']],
-    ['redis:latest', 'Redis 8', 'Redis 8', []],
     ['postgres:17', 'PostgreSQL 17 on Debian 12', 'PostgreSQL 17 on Debian 13', ['major/db']],
   ])(
     '%s from "%s" to "%s" asks %j, which a schedule does not answer',
@@ -199,12 +198,9 @@ describe('a schedule', () => {
     expect([rig.asked, rig.started]).toEqual([{}, []]);
   });
 
-  test('is refused with an unknown time zone, or beside an older manager', async () => {
+  test('is refused with an unknown time zone', async () => {
     await expect(rig.start(app, keyed('apply 3:00-4:00 Berlin'))).rejects.toThrow(
       'Berlin is no time zone',
-    );
-    await expect(new UpdatesRig({ level: 5 }).start(app, keyed('notify'))).rejects.toThrow(
-      '0.6.0 or later',
     );
   });
 

@@ -314,15 +314,13 @@ test('a missing program of a health check fails the release once the container l
   expect(seconds).toBeLessThan(45);
 });
 
-test('the plan does not count on a service without a port or health check, or on an older node', async () => {
+test('the plan does not count on a service without a port or health check', async () => {
   await deploy({ deploy: { placement } });
   const isUnknown = async (web) =>
     (await rig.plan({ web: { ...web, image: 'web:2' } })).Services[0].ReadinessUnknown;
   expect(await isUnknown({})).toBe(true);
   expect(await isUnknown({ healthcheck: { test: ['CMD', 'true'] } })).toBeUndefined();
   expect(await isUnknown(routed)).toBeUndefined();
-  rig.nodeDescription('n2', { levelMax: 3 });
-  expect(await isUnknown(routed)).toBe(true);
 });
 
 test.each([

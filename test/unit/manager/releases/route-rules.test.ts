@@ -1,7 +1,6 @@
 // The rules of routes from a Compose file to the proxy's table, through the real API and deciders.
 import { describe, expect, test } from 'vitest';
 
-import { Capability } from '../../../../common/pure/capabilities.ts';
 import { overlaySetOf } from '../../../../manager/agents/dispatcher/overlay-set.ts';
 import { newRouteSettings, UnnamedTls } from '../../../../proto/gen/specs.ts';
 import { proxyRoutes } from '../../../../worker/dataplane/http/proxy-routes.ts';
@@ -46,26 +45,10 @@ class Rig extends ReleasesRig {
       .filter(Boolean);
   }
 
-  addOlderNode() {
-    const capabilities = Object.values(Capability).filter((one) => one !== Capability.routeRules);
-    this.node('old', { description: { capabilities, hostname: 'old' } });
-  }
-
   async errorsOf(services, more = {}) {
     return texts((await this.plan(services, more)).Errors);
   }
 }
-
-test('the plan names the nodes whose older proxy a rule restarts', async () => {
-  const rig = new Rig();
-  const capabilities = Object.values(Capability).filter((one) => one !== Capability.proxyRules);
-  rig.node('kept', { description: { capabilities, hostname: 'kept' } });
-  const warnings = async (keys) => texts((await rig.plan({ ...site(keys), login: {} })).Warnings);
-  const restart = 'restarts the proxy that an older release has started on kept,';
-  expect(await warnings({})).not.toContain(restart);
-  expect(await warnings({ compress: true })).toContain(restart);
-  expect(await warnings({ forward_auth: 'login:4180' })).toContain(restart);
-});
 
 describe('headers', () => {
   test('reach the proxy without a restart', async () => {
@@ -101,17 +84,6 @@ describe('headers', () => {
       expect(errors).toContain(`label shoal.http.${key}`);
       expect(errors).toContain(text);
     }
-  });
-
-  test('an older node that joins later gets no port if it would ignore request headers', async () => {
-    const rig = new Rig();
-    await rig.deploy(site({ request_headers: { 'X-Admin': null } }));
-    rig.addOlderNode();
-    expect([rig.olderPorts, rig.routeOf().backends]).toMatchObject([[], [{ port: 80 }]]);
-    const [{ Problems }] = await rig.api.routes.list(context);
-    expect(Problems.join()).toContain(
-      'node old does not know all keys of the route and answers 503',
-    );
   });
 });
 
@@ -203,34 +175,6 @@ describe('redirects', () => {
   });
 });
 
-test.each([
-  { compress: true },
-  { forward_auth: 'web:80' },
-  { redirects: { '/a': '/b' } },
-  { response_headers: { A: 'b' } },
-])('%j is refused while a manager or a node is older', async (keys) => {
-  expect(await new Rig({ level: 6 }).errorsOf(site(keys))).toContain('on every manager');
-  const rig = new Rig();
-  rig.addOlderNode();
-  expect(await rig.errorsOf(site(keys))).toContain('on every node: upgrade or remove old');
-});
-
-test.each([
-  [{ forward_auth: 'web:80' }, 'forward-auth'],
-  [{ request_headers: { A: null } }, 'request-headers'],
-])(
-  '%j is refused for a service whose rules an older node has only ignored',
-  async (keys, label) => {
-    const rig = new Rig();
-    await rig.deploy(site({ compress: true }));
-    rig.addOlderNode();
-    expect(await rig.errorsOf(site({ compress: true, response_headers: { A: 'b' } }))).toBe('');
-    expect(await rig.errorsOf(site({ compress: true, ...keys }))).toContain(
-      `${label} needs a newer version of Shoal on every node`,
-    );
-  },
-);
-
 test('compression is a rule only while it is on', async () => {
   const rig = new Rig();
   await rig.deploy(site({ compress: true }));
@@ -269,14 +213,11 @@ describe('a trusted service', () => {
     expect(['n1', 'n2'].flatMap(trustedOn)).toEqual([]);
   });
 
-  test('must exist, off the host network, in a cluster without older nodes', async () => {
+  test('must exist, off the host network', async () => {
     const rig = new Rig();
     await rig.deploy({ web: {}, tunnel: { network_mode: 'host', networks: {} } });
     await expect(trust(rig, 'tunnel')).rejects.toThrow('no such service');
     await expect(trust(rig, 'shop_tunnel')).rejects.toThrow('on the host network');
-    rig.addOlderNode();
-    await expect(trust(rig, 'shop_web')).rejects.toThrow('upgrade or remove old');
-    await expect(trust(new Rig({ level: 6 }), 'shop_web')).rejects.toThrow('on every manager');
   });
 });
 
@@ -533,17 +474,14 @@ describe('maintenance', () => {
     expect(said).toEqual([expect.stringContaining('drops 192.0.2.1 from')]);
   });
 
-  test('refuses bad input, and an older cluster', async () => {
-    const [rig, old] = [new Rig(), new Rig({ level: 6 })];
+  test('refuses bad input', async () => {
+    const rig = new Rig();
     await rig.deploy(site({}));
     const on = (more = {}) => turn(rig, { Enabled: true, ...more });
     await expect(turn(rig, { Enabled: false }, 'shpo')).rejects.toThrow('no stack shpo');
     await expect(on({ Allow: ['me'] })).rejects.toThrow('invalid address "me"');
     await expect(on({ Message: 'x'.repeat(301) })).rejects.toThrow('at most 300 characters');
     await expect(on({ RetryAfterSeconds: 0 })).rejects.toThrow('from 1s to 24h');
-    await expect(turn(old, { Enabled: true })).rejects.toThrow('on every manager');
-    rig.addOlderNode();
-    await expect(on()).rejects.toThrow('upgrade or remove old');
   });
 });
 

@@ -168,18 +168,6 @@ test.each([
   expect(await rig.errorsOf(site([api, { ...ui, ...keys }]))).toContain(message);
 });
 
-test.each([
-  ['ui.host', [api, ui]],
-  ['timeout', { ...api, timeout: '5m' }],
-])('%s is refused beside an older manager or node', async (key, route) => {
-  const needs = `label shoal.http.${key} needs a newer version of Shoal on every`;
-  expect(await new Rig({ level: 5 }).errorsOf(site(route))).toContain(`${needs} manager`);
-  const rig = new Rig();
-  rig.node('old', { description: { hostname: 'old', capabilities: [] } });
-  expect(await rig.errorsOf(site(route))).toContain(`${needs} node: upgrade or remove old`);
-  expect(await rig.errorsOf(site([api]))).toBe('');
-});
-
 test('a plan asks when a guarded path falls to the open route', async () => {
   const rig = new Rig();
   await rig.deploy(site([api, { ...api, path: '/admin', allow }]));

@@ -326,8 +326,7 @@ describe("a mount's volume label", () => {
     );
   });
 
-  it('is refused below level 4, and stays dormant if an older release stored it', () => {
-    expect(() => withStandbys({ level: 3 }, specOf('1G'))).toThrow('upgrade all managers');
+  it('stays dormant if an older release stored it', () => {
     expect(withStandbys(new Rig().view, specOf('yes'), specOf('yes'))).toEqual(specOf('yes'));
   });
 });

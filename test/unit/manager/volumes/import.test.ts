@@ -55,12 +55,10 @@ test('a dry run recognises the same source while its data is there', async () =>
   expect(await load({ source: 'a', dryRun: true })).toMatchObject({ OperationID: '' });
 });
 
-test('a lost home is given up only with the flag, and not for an older node', async () => {
+test('a lost home is given up only with the flag', async () => {
   const { rig, load } = await setUp(onN2);
   rig.nodeState('n2', NodeState.nodeDown);
-  rig.nodeDescription('n1', { levelMax: 3 });
   await expect(load({ node: 'n3' })).rejects.toThrow('--overwrite --node');
-  await expect(load({ node: 'n1', overwrite: true })).rejects.toThrow('older release');
   await load({ node: 'n3', overwrite: true });
   expect(rig.takeSteps()).toEqual(['importVolume@n3', 'swap@n3']);
   expect(rig.volume().home.nodeId).toBe('n3');

@@ -1,7 +1,6 @@
 // A spec that can never run is refused through the HTTP API, over the real use cases and store.
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import { checkRunnable } from '../../../../manager/controlapi/validate/runnable.ts';
 import {
   newContainerSpec,
   newReplicatedMode,
@@ -158,14 +157,6 @@ test('a stored bad spec can be scaled, fixed step by step, rolled back to and re
   expect(await update(service({}))).toMatchObject(ok);
   expect(await update(service({}), '&rollback=previous')).toMatchObject(ok);
   expect(await rig.api.ask('DELETE', '/services/web')).toMatchObject(ok);
-});
-
-test('while a manager is not upgraded, only basic templates are accepted', () => {
-  const view = { level: 1, row: () => undefined };
-  const full = specWith({ env: ['A={{if 1}}a{{end}}'] });
-  expect(() => checkRunnable(view, full)).toThrow('upgrade all managers');
-  expect(() => checkRunnable(view, full, full)).not.toThrow();
-  expect(() => checkRunnable(view, specWith({ env: ['A={{.Task.Slot}}'] }))).not.toThrow();
 });
 
 describe.each(['secret', 'config'])('a templated %s', (kind) => {

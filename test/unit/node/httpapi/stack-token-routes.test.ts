@@ -78,7 +78,9 @@ const inputs = {
     tree: (Hash) => ({ body: { Volume: `shop_${Hash}`, Hash } }),
     volume: (Volume) => ({ body: { Volume, Hash: hash('sha256', treeOf('shop')) } }),
   },
-  'POST /shoal/volumes/import': { volume: (name) => ({ query: { name, dryRun: '1' } }) },
+  'POST /shoal/volumes/import': {
+    volume: (name) => ({ query: { name, stack: 'shop', dryRun: '1' } }),
+  },
   'GET /shoal/images': { stack: (stack) => ({ query: { stack } }) },
   'POST /shoal/images/layers/find': { stack: (Stack) => ({ body: { Stack, Tag: 'web:1' } }) },
   'POST /shoal/images/layers/index': { stack: (Stack) => ({ body: { Stack, Tag: 'web:1' } }) },

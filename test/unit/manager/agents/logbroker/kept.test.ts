@@ -8,7 +8,6 @@ import {
 import { maxLogReads } from '../../../../../manager/agents/logbroker/limits.ts';
 import { surveyKeptLogs } from '../../../../../manager/controlapi/services/kept-logs.ts';
 import { purgeLogs } from '../../../../../manager/controlapi/stacks/purge-logs.ts';
-import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { keepMsMax } from '../../../../../common/pure/log-retention.ts';
 import { newKeptLog, newKeptLogList } from '../../../../../proto/gen/logs.ts';
 import { Table } from '../../../../../proto/gen/objects.ts';
@@ -66,14 +65,6 @@ test('a stack gets no log that is purged, of another stack, or of a service that
   ].map(newKeptLog);
   const found = await survey(async () => newKeptLogList({ logs }));
   expect(new Set(found.logs.map(({ taskId }) => taskId))).toEqual(new Set(['own']));
-});
-
-test('an older node is named, and below the level no node is asked and nothing is stored', async () => {
-  const { survey } = await surveyed();
-  const older = () => Promise.reject(new ShoalError('notImplemented', 'no such call'));
-  expect((await survey(older)).silent[0]).toContain('runs an older release');
-  expect(await survey(older, { level: 6 })).toEqual({ logs: [], silent: [] });
-  expect(purgeLogs({ level: 6 }, 'shop').ops).toEqual([]);
 });
 
 test('a purge is forgotten once its logs would have expired', async () => {

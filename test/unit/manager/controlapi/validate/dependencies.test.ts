@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { checkDependencies } from '../../../../../manager/controlapi/validate/dependencies.ts';
 import { dependenciesOf } from '../../../../../manager/store/dependency-label.ts';
 import { createOp } from '../../../../../manager/store/ops.ts';
+import { newestLevel } from '../../../../../manager/store/levels.ts';
 import { newCluster, newClusterLifecycle } from '../../../../../proto/gen/objects.ts';
 import { context, ControlRig, spec } from '../../../../lib/manager/control-rig.ts';
 
@@ -41,7 +42,10 @@ test.each([
 
 test('a cycle is refused in a creation, an update and a rollback', async () => {
   const rig = new ControlRig();
-  const value = newCluster({ id: 'cluster', lifecycle: newClusterLifecycle({ level: 2 }) });
+  const value = newCluster({
+    id: 'cluster',
+    lifecycle: newClusterLifecycle({ level: newestLevel }),
+  });
   rig.proposer.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
   const update = (id, ...change) =>
     rig.api.updateService(context, id, rig.proposer.view.service(id).current.version, ...change);
@@ -56,12 +60,4 @@ test('a cycle is refused in a creation, an update and a rollback', async () => {
   await expect(update(web, spec('shop_web'), { rollback: true })).rejects.toThrow(
     'shop_web -> shop_api -> shop_web',
   );
-});
-
-test('at level 1 the label can be kept or removed, but not added', () => {
-  const view = { level: 1, named: () => [] };
-  const labelled = dependent('web', 'db');
-  expect(() => checkDependencies(view, labelled)).toThrow('upgrade all managers');
-  checkDependencies(view, labelled, labelled);
-  checkDependencies(view, spec('shop_web'), labelled);
 });

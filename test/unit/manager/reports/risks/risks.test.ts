@@ -332,18 +332,3 @@ describe('accepting', () => {
     expect(await open(rig, 'volume')).toEqual(only('volume data '));
   });
 });
-
-test('beside a manager of 0.3.0, risks are listed and nothing new is stored', async () => {
-  const rig = new BackupsRig(3);
-  await rig.deploy({});
-  expect(await open(rig, 'volume')).toEqual(only('has no backup | upgrade all managers, then'));
-  const refusal = 'a newer version of Shoal on every manager';
-  await expect(rig.setRepository({ Schedule })).rejects.toThrow(refusal);
-  await expect(rig.deploy({ schedule: 'none' })).rejects.toThrow(refusal);
-  await expect(rig.api.risks.accept(admin, ['cluster-no-backup'])).rejects.toThrow(refusal);
-  expect(rig.repositories.size).toBe(0);
-  rig.reported = { storageHost: 'localhost' };
-  await rig.setRepository();
-  await rig.backUp();
-  expect(rig.volume().backups.success.storageHost).toBe('');
-});

@@ -224,13 +224,4 @@ describe('the checks of backups', () => {
     rig.hooks = {};
     expect(await rig.backUp()).toMatchObject({ Served: 2, Verification: { State: 'verified' } });
   });
-
-  it('send no job to a node of 0.3.0', async () => {
-    const rig = await backedUp({}, 3);
-    await rig.changeLeader(dayMs);
-    expect([await stateOf(rig), jobsOf(rig, 'inspect')]).toEqual([undefined, []]);
-    await expect(outcome(rig, 'verify', { name: 'data', ref: '' })).rejects.toThrow(
-      'node n2 runs an older release',
-    );
-  });
 });

@@ -151,7 +151,10 @@ describe('a restore', () => {
     expect(await rig.restore({ DryRun: true })).toMatchObject({
       Node: 'n2',
       Snapshot: { ID: '2'.padEnd(64, 'a') },
-      Consequences: [expect.stringContaining('is lost'), 'The tasks of db stop for a moment.'],
+      Consequences: [
+        expect.stringContaining('keeps it until'),
+        'The tasks of db stop for a moment.',
+      ],
     });
     expect(rig.volume().operation).toBeUndefined();
   });
@@ -350,7 +353,9 @@ describe('a recovery', () => {
     const { lineage } = rig.volume().home;
     rig.copy('n3', 'data', { record: { lineage, generation: 1, state: CopyState.copySealed } });
     const { Consequences } = await rig.restore({ To: 'n3', DryRun: true });
-    expect(Consequences).toContain('The stale copy on n3 is replaced.');
+    expect(Consequences).toContainEqual(
+      expect.stringContaining('The stale copy on n3 is replaced.'),
+    );
     rig.copy('n3', 'data', {});
     await expect(rig.restore({ To: 'n3' })).rejects.toThrow('has a diverged copy');
   });

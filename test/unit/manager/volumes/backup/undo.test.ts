@@ -20,9 +20,8 @@ import { admin, BackupsRig } from '../../../../lib/manager/backups-rig.ts';
 const [first, second] = ['20260101-080000', '20260101-090000'];
 
 /** The service `db` on n2, with two snapshots. `kept` has the ids of each node's replaced contents. */
-async function setUp({ kept = { n2: [first, second] }, sizes = [100, 100], levelMax = 4 } = {}) {
+async function setUp({ kept = { n2: [first, second] }, sizes = [100, 100] } = {}) {
   const rig = new BackupsRig();
-  rig.nodeDescription('n2', { levelMax });
   await rig.setRepository({ Password: 'master' });
   await rig.deploy({}, { constraints: ['node.id==n2'] });
   for (const sizeBytes of sizes) {
@@ -64,7 +63,6 @@ describe('an undo', () => {
     [{ kept: {} }, '', 'has no restore to undo'],
     [{}, '../x', 'has no replaced content ../x'],
     [{ kept: { n2: [first], n3: [second] } }, '', '"shoal volume move data n3"'],
-    [{ levelMax: 3 }, '', 'needs Shoal 0.4.0'],
   ])('is refused with %j and "%s"', async (options, id, message) => {
     await expect((await setUp(options)).undo(id)).rejects.toThrow(message);
   });
@@ -88,15 +86,12 @@ describe('an undo', () => {
     expect(Consequences.join().includes('"shoal stack rollback shop --data --undo"')).toBe(warns);
   });
 
-  test.each([
-    [4, true, 'keeps it until'],
-    [3, false, 'is lost'],
-  ])('on a home of level %i is promised: %s', async (levelMax, KeepsReplaced, text) => {
-    const { rig } = await setUp({ levelMax });
+  test('is promised by the plan of a restore', async () => {
+    const { rig } = await setUp();
     const plan = await rig.restore({ DryRun: true });
     expect([plan.KeepsReplaced, plan.Consequences[0]]).toEqual([
-      KeepsReplaced,
-      expect.stringContaining(text),
+      true,
+      expect.stringContaining('keeps it until'),
     ]);
   });
 });
