@@ -90,35 +90,7 @@ import { ProcessWatch } from './agent/process-watch.ts';
 import type { ContainerProbe } from '../proto/ports/container-probe.ts';
 import { keptLogsHandlers } from '../proto/rpc/logs.ts';
 import { newLogKeeping, type LogKeeping } from './log-wiring.ts';
-
-/** The capabilities that every worker of this release has, regardless of its host. */
-const capabilities = [
-  Capability.secrets,
-  Capability.networks,
-  Capability.labels,
-  Capability.containerOptions,
-  Capability.sharing,
-  Capability.isolation,
-  Capability.imageProxies,
-  Capability.templates,
-  Capability.plugins,
-  Capability.probeReports,
-  Capability.streams,
-  Capability.usage,
-  Capability.history,
-  Capability.images,
-  Capability.imageStores,
-  Capability.compose,
-  Capability.traffic,
-  Capability.routeGuards,
-  Capability.defaultRoute,
-  Capability.namedRoutes,
-  Capability.routeRules,
-  Capability.heldRequests,
-  Capability.oneOffs,
-  Capability.floating,
-  Capability.mesh,
-];
+import { forLastRelease } from '../common/pure/last-release.ts';
 
 export interface WorkerParts extends VolumePorts, DiskUsePorts {
   readonly nodeId: NodeId;
@@ -250,7 +222,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       const memoryPressure = watches.memoryWatch?.report;
       const described = parts.describe({ ...description, diskNearlyFull, paths, memoryPressure });
       addressError = addressErrorOf(described);
-      return withOptional(withFeatures(described, networks, servers), parts, served);
+      return { ...withFeatures(described, networks, servers), listeners: served.listeners?.report };
     },
     ...(parts.heard === undefined ? {} : { heard: parts.heard }),
     machine: parts.machine,
@@ -258,30 +230,6 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   });
   agent.start();
   return agent;
-}
-
-/** Only a node that serves calls about images can be asked to fetch one, and only one with peer sockets tests paths. */
-function withOptional(
-  description: NodeDescription,
-  parts: WorkerParts,
-  { listeners }: Pick<AgentParts, 'listeners'>,
-): NodeDescription {
-  const fetches = parts.callHandlers && parts.engineImages ? [Capability.imageFetches] : [];
-  const paths = parts.peerSockets ? [Capability.paths] : [];
-  const probes = parts.callHandlers && parts.taskSockets ? [Capability.routeProbes] : [];
-  const listens = listeners ? [Capability.listeners] : [];
-  const copies = parts.volumeHost && parts.backupPorts ? [Capability.checkpoints] : [];
-  const rules = parts.publishedPorts.status().lacksRules ? [] : [Capability.proxyRules];
-  const capabilities = [
-    description.capabilities,
-    fetches,
-    paths,
-    probes,
-    listens,
-    copies,
-    rules,
-  ].flat();
-  return { ...description, listeners: listeners?.report, capabilities };
 }
 
 /** The parts that serve streams from other nodes, and open their own. */
@@ -542,7 +490,7 @@ function newResolvers(
   if (files === undefined) return {};
   const topology = (): Topology | undefined => journal.content.topology;
   return {
-    resolvConf: new TaskResolvConf({ files, topology, log }),
+    resolvConf: new TaskResolvConf({ files, log }),
     redirects: new ResolverRedirects({ ...parts, networks, topology }),
   };
 }
@@ -621,7 +569,7 @@ function addressErrorOf({ dataPathAddress }: NodeDescription): string {
 function withFeatures(
   description: NodeDescription,
   networks: NodeNetworks,
-  { pushed, volumes }: Servers,
+  { volumes }: Servers,
 ): NodeDescription {
   const overlayError = networks.overlayError || addressErrorOf(description);
   const overlay = overlayError === '' ? [Capability.overlay] : [];
@@ -630,15 +578,7 @@ function withFeatures(
   const encryption = encryptionError === '' ? [Capability.encryption] : [];
   return {
     ...description,
-    capabilities: [
-      ...capabilities,
-      ...overlay,
-      ...encryption,
-      ...(pushed?.keeper ? [Capability.imageArchives] : []),
-      ...(volumes ? [Capability.volumes] : []),
-      ...(description.standby ? [Capability.standbys, Capability.standbyChecks] : []),
-      ...(volumes?.trees ? [Capability.fileTrees, Capability.mountOwners] : []),
-    ],
+    capabilities: [...overlay, ...encryption, ...forLastRelease.capabilities],
     volumes: description.engineAvailable ? volumes?.inventory.current : undefined,
     wireguardKey: networks.encryption.publicKey,
     encryptionError,

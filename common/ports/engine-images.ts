@@ -99,11 +99,11 @@ export interface EngineImages {
 export const imageStreams = {
   /** The request is an image id. The node sends the image's archive. */
   send: 'image-send',
-  /** Like `send`, but the node lists the layers, and sends those that the receiver then asks for. Since 0.6.0. */
+  /** Like `send`, but the node lists the layers, and sends those that the receiver then asks for. */
   sendLayers: 'image-send-layers',
   /** The request is `name:tag@id`. The node gets a copy and sends lines of progress meanwhile. */
   fetch: 'image-fetch',
-  /** The request is `name:tag@id`, and the id and host name of a node that has the layers. The node loads them, and removes the image at the stream's end unless a `fetch` has kept it. Since 0.7.0. */
+  /** The request is `name:tag@id`, and the id and host name of a node that has the layers. The node loads them, and removes the image at the stream's end unless a `fetch` has kept it. */
   loadEarly: 'image-load-early',
   /** The request is the digest of an image's config. The manager sends a client's archive, and the node keeps the image. */
   receive: 'image-receive',

@@ -50,7 +50,7 @@ export interface StreamTarget {
 export interface StreamOpener {
   /**
    * Opens a stream, which closes when `signal` aborts.
-   * @throws ShoalError `unavailable` or `timeout` if the node cannot be reached, `notImplemented` if it is of an older release,
+   * @throws ShoalError `unavailable` or `timeout` if the node cannot be reached,
    *   `permissionDenied`, `tooBusy`
    */
   openStream(target: StreamTarget, signal: AbortSignal): Promise<ByteStream>;

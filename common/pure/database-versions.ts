@@ -38,7 +38,7 @@ const patchPattern = String.raw`(8\.0\.\d{1,4})`;
 
 const debianSuites: Readonly<Record<string, number>> = { bullseye: 11, bookworm: 12, trixie: 13 };
 
-/** A tag or an older node may tell only the first of the numbers, and no system. */
+/** A tag or a stored report may tell only the first of the numbers, and no system. */
 interface Version {
   readonly text: string;
   readonly product: string;

@@ -6,7 +6,7 @@ const rule = 'must be a percentage from 10 to 99, or off';
 /** A nearly full disk counts as such until it is this many percentage points below the threshold. */
 export const diskMarginPercent = 5;
 
-/** Reads a node's threshold in percent. Undefined if it is off, or is not valid because an older manager stored it. */
+/** Reads a node's threshold in percent. Undefined if it is off, or if the stored label is not valid. */
 export function diskThresholdOf(labels: ReadonlyMap<string, string>): number | undefined {
   const text = labels.get(diskThresholdLabel);
   if (text === undefined) return defaultDiskThreshold;

@@ -27,7 +27,7 @@ export function bareMessage({ message, output }: Status): string {
   return output ? message : splitStatusMessage(message).message;
 }
 
-/** The status message with the note, as the Docker API and older managers get it. */
+/** The status message with the note, as the Docker API and a task's report have it. */
 export function reportedMessage(status: Status): string {
   return status.output ? withHealthNote(status.message, status) : status.message;
 }

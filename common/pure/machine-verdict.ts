@@ -15,7 +15,7 @@ const refusals: Readonly<Record<MachineRefusal, string>> = {
     'another machine has also run as this node, and either may have the newer data. This one starts nothing until an admin chooses: see "shoal status" on a manager',
 };
 
-/** Stands for the id of a machine that runs a release before 0.5.0, which sends none. */
+/** Stands for an unknown machine, such as the holder of a node whose row was stored before 0.5.0. This id is stored too. */
 export const olderMachineId = 'older-release';
 
 export function machineError(machine: MachineRefusal): ShoalError {

@@ -24,19 +24,20 @@ import { newNodeSpec, NodeAvailability, NodeRole } from '../../proto/gen/specs.t
 import { requireCanEncrypt } from '../mesh/join.ts';
 import type { ProposerPort, SetRequest } from '../proposer/port.ts';
 import { clusterRestore } from '../store/cluster-restore.ts';
-import { canManage, newestLevel, tooOldToManage } from '../store/levels.ts';
+import { canManage, tooOldToManage } from '../store/levels.ts';
 import { createOp, homeOf, putOp, readOf } from '../store/ops.ts';
 import { raftIdSpace } from '../store/raft-ids.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { signNode } from './authority.ts';
-import { requireCanFollow, trustOf, validityFor, type IssuingState } from './issuing.ts';
+import { trustOf, type IssuingState } from './issuing.ts';
 import { refuseOriginalAddress, checkAddress, checkPort, hostPort } from './join-address.ts';
 import { hasSecretOf } from './join-token.ts';
 import { checkReach } from './near-address.ts';
 import { nodeKeySpace, notNodeKey, requireNodeKey } from './node-key.ts';
 import type { NodeSigner } from './port.ts';
 import { judgeReissue } from './reissue.ts';
+import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
 
 /** Maximum number of attempts when a join's change set is refused because of a conflict. */
 const attemptsMax = 8;
@@ -99,7 +100,6 @@ export class JoinService {
     if (request.levelMax < floorLevel) throw new ShoalError('levelTooLow', belowFloor('this node'));
     await this.#requireKey(request.publicKey);
     requireAvailability(request.availability);
-    requireCanFollow(this.#cluster(), request.levelMax);
     requireCanEncrypt(this.#view, request);
     const host = checkAddress(request.address === '' ? (peer.host ?? '') : request.address);
     checkReach(host, peer.host);
@@ -148,7 +148,7 @@ export class JoinService {
     const asked = { certificate, keySha256: signer.sha256(publicKey), isViewCurrent };
     const verdict = judgeReissue(this.#view, asked);
     if (isShoalError(verdict)) throw verdict;
-    const response = await this.#sign(verdict, { publicKey, levelMax: newestLevel });
+    const response = await this.#sign(verdict, { publicKey });
     // The proof can be replayed, so the response holds no secret.
     return { ...response, unlockKey: '' };
   }
@@ -316,10 +316,7 @@ export class JoinService {
     throw new ShoalError('tooBusy', 'the cluster cannot accept changes now; try again later');
   }
 
-  async #sign(
-    row: NodeRow,
-    { publicKey, levelMax }: Pick<RenewRequest, 'publicKey' | 'levelMax'>,
-  ): Promise<JoinResponse> {
+  async #sign(row: NodeRow, { publicKey }: Pick<RenewRequest, 'publicKey'>): Promise<JoinResponse> {
     const { cluster, authority } = this.#cluster();
     const { role, raftId } = row.lifecycle;
     const certificateDer = await signNode(this.#parts.signer, authority.keys, {
@@ -328,7 +325,7 @@ export class JoinService {
       role: role === NodeRole.manager ? 'manager' : 'worker',
       raftId,
       nowMs: this.#parts.clock.wallMs(),
-      validityMs: validityFor(cluster.spec, levelMax),
+      validityMs: certificateValidityMs(cluster.spec),
       publicKeySpki: publicKey,
     });
     return newJoinResponse({

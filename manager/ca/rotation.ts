@@ -1,19 +1,14 @@
 import type { Entropy } from '../../common/ports/entropy.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
-import { refused } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { newRootRotation } from '../../proto/gen/objects.ts';
 import type { AuthorityKeys, ClusterLifecycle, RootRotation } from '../../proto/gen/objects.ts';
 import type { Draft } from '../store/decider.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
-import type { StoreView } from '../store/view.ts';
 import type { IssuingState } from './issuing.ts';
 import { newJoinToken } from './join-token.ts';
 import { toPem } from './pem.ts';
 import type { NextRoot } from './port.ts';
-
-/** Maximum number of nodes listed by name in an error message. */
-const namedNodesMax = 5;
 
 /** The stored state of the CA. Both parts change in one set. */
 export interface CaState {
@@ -25,23 +20,6 @@ export interface RotationStart {
   readonly root: NextRoot;
   /** SHA-256 of the root's certificate. */
   readonly rootDigest: Uint8Array;
-}
-
-/**
- * Rejects a root CA rotation while the cluster has nodes that are too old to follow it.
- *
- * @throws ShoalError `failedPrecondition`
- */
-export function requireRotatable(view: StoreView): void {
-  const names = view.nodes().flatMap(({ id, status: { description } }) => {
-    const isOld = description !== undefined && description.certificate === undefined;
-    return isOld ? [description.hostname || id] : [];
-  });
-  if (names.length === 0) return;
-  const more = names.length > namedNodesMax ? ` and ${names.length - namedNodesMax} more` : '';
-  throw refused(
-    `the root CA cannot be rotated while nodes run a version of Shoal that cannot follow: upgrade or remove ${names.slice(0, namedNodesMax).join(', ')}${more}`,
-  );
 }
 
 /**

@@ -21,7 +21,7 @@ import { invariant } from '../../common/pure/invariant.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import type { EventBroker } from '../../manager/reports/events/port.ts';
-import { newestLevel, oldestLevel } from '../../manager/store/levels.ts';
+import { newestLevel } from '../../manager/store/levels.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import { NodeFloatingHost } from '../../worker/floating/host/node-floating-host.ts';
@@ -138,8 +138,6 @@ export function roleHost(parts: RoleHostParts): RoleHost {
 type HostWorkerParts = Omit<RoleHostParts, 'net' | 'nets' | 'noteEvent'> &
   Partial<Pick<RoleHostParts, 'net'>>;
 
-const levels = { levelMin: oldestLevel, levelMax: newestLevel };
-
 /** Implements `RoleHost.startWorker`. It uses no secret key, so a locked node can call it. */
 export async function startHostWorker(
   parts: HostWorkerParts,
@@ -191,7 +189,7 @@ export async function startHostWorker(
       ...tls,
       ...host.describe(),
       ...reboots.report,
-      ...levels,
+      levelMax: newestLevel,
       shoalVersion: parts.version,
       resticVersion: restic.version,
       warnings: warnings.reported,

@@ -32,6 +32,7 @@ import { attempt } from './attempt.ts';
 import type { Attempt } from './judge/observation.ts';
 import { kernelWithoutDrbd } from './next-kernel.ts';
 import type { UdpHost } from './port.ts';
+import { forLastRelease } from '../../common/pure/last-release.ts';
 
 /** How long each part of an inspection may take, milliseconds. The parts run concurrently. */
 export const inspectionPartMs = 5000;
@@ -116,7 +117,7 @@ export class Inspector {
       dataPlane: dataPlane.value,
       dataPlaneError: dataPlane.error ?? '',
       vxlanPortHeld: held.value === true,
-      tracesTraffic: true,
+      ...forLastRelease.hostFacts,
       conntrack: conntrack.value,
       versions: readVersions(versions.value ?? ''),
       unitMemory: this.#parts.memory?.units() ?? [],

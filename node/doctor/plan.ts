@@ -7,7 +7,6 @@ import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { isEncrypted, isOverlay, mtuOption } from '../../common/pure/network-kinds.ts';
 import { consensusAddress } from '../../manager/membership/addresses.ts';
 import { seemsBehindNat } from '../../manager/specs/paths.ts';
-import { nodeHasFeature } from '../../manager/store/levels.ts';
 import { MeshStage, NodeState } from '../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../proto/gen/specs.ts';
 import type { ManagerPort, NodeInfo, Scope } from './judge/observation.ts';
@@ -73,7 +72,7 @@ export function planLocal(scope: Scope, facts: NodeFacts, name: string): Plan {
     portsOf(address.slice(0, address.lastIndexOf(':')), address),
   );
   const dial = dialsOf(managerPorts, name, others.length < managers.length);
-  const state = { isReady: true, isDrained: false, isOld: false, isUnreachableManager: false };
+  const state = { isReady: true, isDrained: false, isUnreachableManager: false };
   const nodes = [{ id, name, dial, dataPathAddress: '', encryptionError: '', ...state }];
   return { scope, nodes, managerPorts, mtuBytesMax: 0 };
 }
@@ -86,7 +85,6 @@ function planNode(node: NodeView, name: string, ports: readonly ManagerPort[]): 
     name,
     isReady: state === NodeState.nodeReady,
     isDrained: node.spec.availability === NodeAvailability.drain,
-    isOld: description !== undefined && !nodeHasFeature(description.levelMax, 'doctor'),
     isUnreachableManager: node.manager?.reachable === false,
     isManager: node.manager !== undefined,
     pathFaults: description?.paths?.faults,

@@ -34,8 +34,8 @@ export function eventPasses(event: ClusterEvent, filters: Filters): boolean {
 }
 
 /**
- * A client gets health and cluster events only if it names their type. Release 0.1.0 sent the other
- * task events to every client, so those need no filter.
+ * A client gets health and cluster events only if it names their type. The other task events need
+ * no filter.
  */
 function isOffered({ type, action }: ClusterEvent, filters: Filters): boolean {
   if (action !== 'health_status' && type !== 'cluster') return true;

@@ -34,15 +34,14 @@ export interface RenewalState {
   /** The roots that the node trusts. */
   readonly rootsPem: string;
   /**
-   * The cluster's certificate policy, from the agent's session. Undefined without a session, or if
-   * the manager is too old to send one.
+   * The cluster's certificate policy, from the agent's session. Undefined without a session.
    */
   readonly policy: Pick<CertificatePolicy, 'rootsPem' | 'validityMs'> | undefined;
   readonly policyChangedAtMs: number;
   /** When the agent lost its session; undefined while it has one. */
   readonly sessionLostAtMs: number | undefined;
-  /** The last renewal of this process, and the lifetime that the policy asked for then. */
-  readonly last: { readonly atMs: number; readonly validityMs: number | undefined } | undefined;
+  /** When this process last renewed the certificate. */
+  readonly renewedAtMs: number | undefined;
   /** A random value in [0, 1) that spreads the renewals of many nodes over time. */
   readonly jitter: number;
 }
@@ -76,22 +75,19 @@ export function planRenewal(state: RenewalState): RenewalStep {
 }
 
 function scheduledInMs(state: RenewalState): number {
-  const { wallMs, nowMs, notBeforeMs, policy, last, jitter } = state;
+  const { wallMs, nowMs, notBeforeMs, policy, renewedAtMs, jitter } = state;
   const lifetimeMs = Math.min(lifetimeOf(state), policy?.validityMs ?? Infinity);
   const dueMs = notBeforeMs + certificateBackdateMs + lifetimeMs * (0.5 + 0.3 * jitter);
-  const gapMs = (last?.atMs ?? -Infinity) + certificateRenewalGapMs - nowMs;
+  const gapMs = (renewedAtMs ?? -Infinity) + certificateRenewalGapMs - nowMs;
   return Math.max(dueMs - wallMs, gapMs);
 }
 
 function policyInMs(state: RenewalState): number {
-  const { nowMs, rootsPem, policy, policyChangedAtMs, last, jitter } = state;
+  const { nowMs, rootsPem, policy, policyChangedAtMs, renewedAtMs, jitter } = state;
   if (policy === undefined) return Infinity;
-  const gapMs = (last?.atMs ?? -Infinity) + certificateRepeatMs - nowMs;
+  const gapMs = (renewedAtMs ?? -Infinity) + certificateRepeatMs - nowMs;
   if (policy.rootsPem !== rootsPem) return gapMs;
-  // Renew only once per requested lifetime: a manager of the first release issues 90 days whatever
-  // the policy says.
-  const isAsked = last?.validityMs === policy.validityMs;
-  if (isAsked || Math.abs(lifetimeOf(state) - policy.validityMs) <= precisionMs) return Infinity;
+  if (Math.abs(lifetimeOf(state) - policy.validityMs) <= precisionMs) return Infinity;
   return Math.max(gapMs, policyChangedAtMs + certificateSpreadMs * jitter - nowMs);
 }
 

@@ -91,8 +91,7 @@ export class ManagerDials {
     const { clusterIncarnation } = await withStallLimit(limit, (inner) =>
       dispatcherClient(channel).ready(newReadyRequest(), { signal: inner, deadlineMs }),
     );
-    // Older managers send no incarnation.
-    if (clusterIncarnation !== 0 && clusterIncarnation < this.#parts.identity.current.incarnation)
+    if (clusterIncarnation < this.#parts.identity.current.incarnation)
       throw new ShoalError('unavailable', 'the swarm was recovered without this manager');
   }
 

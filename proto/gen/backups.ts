@@ -74,10 +74,10 @@ export type BackupJobJob =
   | { readonly kind: 'housekeeping'; readonly value: HousekeepingJob }
   | { readonly kind: 'loadImage'; readonly value: LoadImageJob }
   | { readonly kind: 'loadDump'; readonly value: LoadDumpJob }
-  /** These two use no repository, and need the capability `checkpoints`. */
+  /** These two use no repository. */
   | { readonly kind: 'checkpoint'; readonly value: CheckpointJob }
   | { readonly kind: 'removeCheckpoint'; readonly value: CheckpointCopy }
-  /** Like `checkpoint`, but the caller closes the stream after the first pass. A node of 0.5.0 would discard that copy, and refuses. */
+  /** Like `checkpoint`, but the caller closes the stream after the first pass. */
   | { readonly kind: 'prepareCheckpoint'; readonly value: CheckpointJob }
   | { readonly kind: 'estimateCheckpoint'; readonly value: CheckpointJob }
   | { readonly kind: 'listFiles'; readonly value: SnapshotPathJob }
@@ -1409,7 +1409,7 @@ export interface RestoreVolumeJob {
   readonly asEmpty: boolean;
   /** If set, the node refuses unless it has mounted this pair. */
   readonly pairId: string;
-  /** Stages a copy of this checkpoint instead of a snapshot, and uses no repository. These four need the capability `checkpoints`. */
+  /** Stages a copy of this checkpoint instead of a snapshot, and uses no repository. */
   readonly checkpointId: string;
   /** The volume whose part of the checkpoint is copied, if it is not `name`. */
   readonly sourceName: string;
@@ -2518,7 +2518,7 @@ export interface BackupSnapshot {
   readonly fileName: string;
   /** The id under which it counted while a lock kept restic from tagging it, or empty. */
   readonly formerId: string;
-  /** As in `BackUpVolumeJob`. Empty from a node of 0.3.0. */
+  /** As in `BackUpVolumeJob`. */
   readonly series: string;
   /** For the cluster's state: the starts of the hashes of its file trees and images, joined by dots. Empty if unknown. */
   readonly needs: string;

@@ -251,7 +251,7 @@ export interface ChangeSet {
   readonly reads: readonly Read[];
   readonly claims: readonly Claim[];
   readonly ops: readonly Op[];
-  /** Only from the leader, in a set without operations. Needs the feature `timeSteps`. */
+  /** Only from the leader, in a set without operations. */
   readonly timeStep: TimeStep | undefined;
   /** `TimeRecord.steps` as the author knew it, and as the leader did when it stamped `wall_ms`. */
   readonly authorSteps: number;

@@ -126,7 +126,7 @@ export interface HostFacts {
   /** Ids of the nodes that have stopped answering this node's probes through the tunnel. */
   readonly silentPeers: readonly string[];
   readonly locked: boolean;
-  /** The node serves `TraceTraffic`. */
+  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
   readonly tracesTraffic: boolean;
   /** Absent when it cannot be read. */
   readonly conntrack: ConntrackFacts | undefined;
@@ -135,7 +135,7 @@ export interface HostFacts {
   /** Empty where memory cannot be protected: without systemd, or without the memory controller of cgroup v2. */
   readonly unitMemory: readonly UnitMemory[];
   readonly engineFromSnap: boolean;
-  /** The installed versions of the host's programs, by Debian package. Empty before 0.6.0, and when they were not read in time. */
+  /** The installed versions of the host's programs, by Debian package. Empty when they were not read in time. */
   readonly versions: ReadonlyMap<string, string>;
   /** The program or the kernel module whose absence `overlay_error` reports. */
   readonly overlayProgram: string;

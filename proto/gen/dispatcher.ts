@@ -195,15 +195,12 @@ export function readReadyResponse(reader: Reader): ReadyResponse {
 export interface SessionRequest {
   readonly protocolMin: number;
   readonly protocolMax: number;
-  /** Random id, generated at each start of the daemon. */
-  readonly nodeIncarnation: string;
   readonly description: NodeDescription | undefined;
   /** The versions that the node last applied, from which the manager resumes; 0 = none. */
   readonly assignmentsVersion: number;
   readonly endpointsVersion: number;
   /** Incarnation of the cluster that these versions belong to. */
   readonly clusterIncarnation: number;
-  /** Absent before 0.5.0. */
   readonly machine: Machine | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -214,7 +211,6 @@ export function newSessionRequest(fields: Partial<SessionRequest> = {}): Session
   const value: SessionRequest = {
     protocolMin: fields.protocolMin ?? 0,
     protocolMax: fields.protocolMax ?? 0,
-    nodeIncarnation: fields.nodeIncarnation ?? '',
     description: fields.description,
     assignmentsVersion: fields.assignmentsVersion ?? 0,
     endpointsVersion: fields.endpointsVersion ?? 0,
@@ -239,7 +235,6 @@ export function decodeSessionRequest(bytes: Uint8Array): SessionRequest {
 export function writeSessionRequest(writer: Writer, value: SessionRequest): void {
   if (value.protocolMin !== 0) writer.uint32(8, value.protocolMin, 'SessionRequest.protocolMin');
   if (value.protocolMax !== 0) writer.uint32(16, value.protocolMax, 'SessionRequest.protocolMax');
-  if (value.nodeIncarnation !== '') writer.string(26, value.nodeIncarnation);
   if (value.description !== undefined) {
     const mark = writer.begin(34);
     writeNodeDescription(writer, value.description);
@@ -256,13 +251,12 @@ export function writeSessionRequest(writer: Writer, value: SessionRequest): void
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const sessionRequestFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 550];
+const sessionRequestFields: readonly number[] = [1, 2, 4, 5, 6, 7, 550];
 
 export function readSessionRequest(reader: Reader): SessionRequest {
   const value: Draft<SessionRequest> = {
     protocolMin: 0,
     protocolMax: 0,
-    nodeIncarnation: '',
     description: undefined,
     assignmentsVersion: 0,
     endpointsVersion: 0,
@@ -278,9 +272,6 @@ export function readSessionRequest(reader: Reader): SessionRequest {
         break;
       case 16:
         value.protocolMax = reader.uint32('protocolMax');
-        break;
-      case 26:
-        value.nodeIncarnation = reader.string('nodeIncarnation');
         break;
       case 34: {
         const outerEnd = reader.enter('description');
@@ -320,14 +311,13 @@ export interface SessionMessage {
   readonly node: Node | undefined;
   /** Addresses of all managers. */
   readonly managers: readonly ManagerAddress[];
-  /** Absent from a manager of the first release. */
   readonly certificatePolicy: CertificatePolicy | undefined;
   /**
    * A peer reports that the node does not answer its probes. While this is set, the node sends a
    * heartbeat every second.
    */
   readonly suspected: boolean;
-  /** False for a manager that has only `Heartbeat`. */
+  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
   readonly servesPulse: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -591,9 +581,9 @@ export interface HeartbeatRequest {
   readonly probes: ProbeReport | undefined;
   /** The node is leaving the cluster, so the managers need not wait for it. */
   readonly leaving: boolean;
-  /** The node only checks that the manager answers. An older manager counts the request as a heartbeat. */
+  /** The node only checks that the manager answers. */
   readonly ping: boolean;
-  /** The node's wall clock. 0 before release 0.5.0. */
+  /** The node's wall clock. */
   readonly wallMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -1059,7 +1049,7 @@ export interface Assignment {
   readonly operatorVolumes: readonly string[];
   /** Set only in a node's journal: the task needs registry credentials, secrets or configs, which the journal does not hold. */
   readonly incomplete: boolean;
-  /** Host ports with `addresses`. An older node ignores this field, and would open a port of `host_ports` on all addresses. */
+  /** Host ports with `addresses`. */
   readonly addressedHostPorts: readonly PortConfig[];
   /** A task that has never been healthy is not stopped for failing its health check. */
   readonly waitsForHealth: boolean;
@@ -1089,7 +1079,7 @@ export interface Assignment {
   readonly startOrder: StartOrder | undefined;
   /** The node runs its copy of the image, if it has one, without pulling the tag again. */
   readonly keepsImage: boolean;
-  /** How the node keeps the container's log when it removes the container. Absent below level 7, and for a one-off. */
+  /** How the node keeps the container's log when it removes the container. Absent for a one-off. */
   readonly keepsLogs: LogKeeping | undefined;
   /** The id of the deploy in progress, if it changes the task's writable project files. This and the next three fields exist since 0.8.0. */
   readonly deployId: string;
@@ -2494,7 +2484,7 @@ export interface Topology {
   readonly tunnelSubnet: string;
   /** The ports, trusted proxies and access log of HTTP routes, with the default ports filled in. */
   readonly routes: RouteSettings | undefined;
-  /** True when every manager sends `NetworkMember.host_names`, so that containers need not ask the engine's resolver. */
+  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
   readonly hostNames: boolean;
   readonly meshStage: MeshStage;
   /** See `MeshState.round`. */
@@ -2504,7 +2494,7 @@ export interface Topology {
   readonly floating: readonly FloatingGroup[];
   /** The stacks that a stack token may deploy, as names or patterns. */
   readonly tokenStacks: readonly string[];
-  /** True when the managers store `NodeDescription.listeners`. */
+  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
   readonly storesListeners: boolean;
   /** The stacks whose kept logs the node deletes. */
   readonly logPurges: readonly PurgedStack[];
@@ -3092,7 +3082,7 @@ export interface EndpointSet {
   readonly balancing: Balancing | undefined;
   /** The service's HTTP route, with the hosts that it has claimed. Its backends are `endpoints`. */
   readonly route: HttpRoute | undefined;
-  /** Ports with `addresses`, which only the proxy serves. An older node ignores this field, and would open a port of `ports` on all addresses. */
+  /** Ports with `addresses`, which only the proxy serves. */
   readonly addressedPorts: readonly PortConfig[];
   /** The routes after `route`. */
   readonly moreRoutes: readonly HttpRoute[];
@@ -3614,20 +3604,17 @@ export interface Endpoint {
    * changes it.
    */
   readonly routePort: number;
-  /**
-   * For a service with several routes, these replace the other ports: one for each route of the set, or 0 if the task does not serve it.
-   * An older node then answers 503. It would otherwise serve a guarded route's path through the first route.
-   */
+  /** For a service with several routes, these replace the other ports: one for each route of the set, or 0 if the task does not serve it. */
   readonly routePorts: readonly TcpPort[];
   /** `route_ports` are those of a canary. */
   readonly isCanary: boolean;
-  /** Takes the place of `route_ports` if a node without the capability `route-rules` must not serve the routes. Such a node then answers 503. */
+  /** Takes the place of `route_ports` for routes with rules. */
   readonly ruledPorts: readonly TcpPort[];
   /** The task's spec version; 0 without a route. */
   readonly specVersion: number;
-  /** Takes the place of `route_port` if the route has guards. A node that knows no guards then has no port to send requests to, and answers 503. */
+  /** Takes the place of `route_port` if the route has guards. */
   readonly guardedRoutePort: number;
-  /** Takes the place of the route's port for a canary, so that a node which cannot weigh sends it no requests. */
+  /** Takes the place of the route's port for a canary. */
   readonly canaryPort: number;
   /** The service has a route, and an update or a rollback replaces this task. */
   readonly isOutdated: boolean;
@@ -3825,9 +3812,9 @@ export interface TaskReport {
   readonly taskId: string;
   readonly status: TaskStatus | undefined;
   readonly identity: FoundIdentity | undefined;
-  /** Stands for `status.error_code`, which an older manager would store below its level. */
+  /** Stands for `status.error_code`. */
   readonly errorCode: string;
-  /** Present if the status has an output or a notice. `status.message` then joins the three for an older manager. */
+  /** Present if the status has an output or a notice. `status.message` then joins the three. */
   readonly texts: StatusTexts | undefined;
   /** Stands for `status.readiness`, likewise. */
   readonly readiness: TaskReadiness | undefined;

@@ -414,11 +414,10 @@ export function readFetchImageRequest(reader: Reader): FetchImageRequest {
 export interface FetchImageResponse {
   /** The paths that the image declares as a `VOLUME`. */
   readonly volumePaths: readonly string[];
-  /** False from a node before 0.5.0. */
   readonly isInspected: boolean;
   /** The `PGDATA` that the image sets, if any. */
   readonly pgdata: string;
-  /** See `ImageBuild`. Since 0.7.0. */
+  /** See `ImageBuild`. */
   readonly database: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -625,7 +624,7 @@ export function readFetchProgress(reader: Reader): FetchProgress {
 /** Also the content of a node's file `worker/pulled-images`. */
 export interface ImageList {
   readonly images: readonly NamedImage[];
-  /** Pushed images, under the cluster's ids. `SelectUnused` returns the outdated builds, and before 0.6.0 neither of these lists. */
+  /** Pushed images, under the cluster's ids. `SelectUnused` returns the outdated builds. */
   readonly pushed: readonly NamedImage[];
   /** Images of both kinds. `SelectUnused` returns those that another node keeps. */
   readonly spares: readonly NamedImage[];
@@ -1226,7 +1225,7 @@ export interface DescribeImageResponse {
   readonly imageId: string;
   readonly platform: Platform | undefined;
   readonly sizeBytes: number;
-  /** The id to push the image under, which is not the engine's with the containerd image store. Nodes of 0.2.0 leave it empty. */
+  /** The id to push the image under, which is not the engine's with the containerd image store. */
   readonly portableId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

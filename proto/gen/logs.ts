@@ -204,16 +204,16 @@ export interface LogRead {
   readonly sequence: number;
   /**
    * Return only lines that contain this text, in any case, and that are not later than `until`
-   * (RFC 3339); empty = all. Older nodes ignore both fields, so the manager filters again.
+   * (RFC 3339); empty = all.
    */
   readonly text: string;
   readonly until: string;
   /**
    * Return only the log's first line, and only if it is after `since` and the log has filled its
-   * files. `tail` is 0, so older nodes return nothing.
+   * files. `tail` is 0.
    */
   readonly findsRotation: boolean;
-  /** Leave out what the node keeps of the task's removed containers. An older manager that relays the read drops this field. */
+  /** Leave out what the node keeps of the task's removed containers. */
   readonly skipsKept: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -100,7 +100,6 @@ export function readRootRequest(reader: Reader): RootRequest {
 
 export interface RootResponse {
   readonly trustRootPem: string;
-  /** Absent from a manager of the first release, like the next field. */
   readonly trust: Trust | undefined;
   /** The manager's wall clock. It is not authenticated, and only explains a failure. */
   readonly wallMs: number;
@@ -245,9 +244,9 @@ export interface JoinRequest {
   readonly address: string;
   /** The node's manager port, if it joins as a manager; 0 = 2377. */
   readonly port: number;
-  /** The newest cluster level that the caller's manager can apply; 0 from the version that knows level 1 only. */
+  /** The newest cluster level that the caller's manager can apply. */
   readonly levelMax: number;
-  /** The node can encrypt all its traffic. If not, `encryption_error` says why; an older release sends neither. */
+  /** The node can encrypt all its traffic. If not, `encryption_error` says why. */
   readonly canEncrypt: boolean;
   readonly encryptionError: string;
   /** Unknown fields, preserved as encoded bytes. */
@@ -513,7 +512,7 @@ export interface JoinResponse {
   readonly address: string;
   /** The cluster's incarnation. Managers do not talk to members of another incarnation. */
   readonly incarnation: number;
-  /** Absent from a manager of the first release. During a rotation the last cross-signed root is the certificate's intermediate. */
+  /** During a rotation the last cross-signed root is the certificate's intermediate. */
   readonly trust: Trust | undefined;
   /** For a manager while autolock is on, so that it seals its keys before it receives the log. Never sent to a worker. */
   readonly unlockKey: string;
@@ -1073,12 +1072,9 @@ export interface ObservedNode {
    * not indicate a failure.
    */
   readonly returning: boolean;
-  /** Milliseconds since the node's last heartbeat. A manager of the first release sends 0. */
+  /** Milliseconds since the node's last heartbeat. */
   readonly heartbeatAgeMs: number;
-  /**
-   * The probe report of the node's last heartbeat. Absent from a manager of the first release, which
-   * does not ask a suspected node for extra heartbeats either.
-   */
+  /** The probe report of the node's last heartbeat. */
   readonly probes: ProbeReport | undefined;
   /** See `HeartbeatRequest.leaving`. */
   readonly leaving: boolean;
@@ -1367,11 +1363,12 @@ export function readLogBatch(reader: Reader): LogBatch {
 export interface OrderLogsRequest {
   readonly reader: string;
   readonly orders: readonly NodeLogOrder[];
+  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
+  readonly paced: boolean;
   /**
    * Flow control: after a batch of lines, a subscription pauses until `resumed` names it. The reader
    * merges by time, so one task's lines must not block those of another on the stream.
    */
-  readonly paced: boolean;
   readonly resumed: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

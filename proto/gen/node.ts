@@ -482,7 +482,7 @@ export interface PeerReport {
   readonly stoppedAttachments: readonly string[];
   /** True when the receiver should reply with its own report. */
   readonly wantsReply: boolean;
-  /** True when the sender guards its successors and sends alarms. Releases before 0.3.0 do not. */
+  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
   readonly sendsAlarms: boolean;
   /** An alarm: ids of nodes that have stopped or started to answer the sender. The receiver probes them at once. */
   readonly checkNodes: readonly string[];
@@ -757,7 +757,7 @@ export type ToProxyMessage =
   | { readonly kind: 'endpoints'; readonly value: ProxyEndpoints }
   | { readonly kind: 'stop'; readonly value: ProxyStop }
   | { readonly kind: 'stats'; readonly value: ProxyStatsRequest }
-  /** Requests one `drained` frame when a task has no open connections. Older proxies ignore it. */
+  /** Requests one `drained` frame when a task has no open connections. */
   | { readonly kind: 'drain'; readonly value: ProxyDrain }
   | { readonly kind: 'names'; readonly value: ProxyNames }
   | { readonly kind: 'certificates'; readonly value: ProxyCertificates }
@@ -1104,13 +1104,11 @@ export interface ProxyHello {
   /** Version of the endpoint snapshot that the proxy serves now. */
   readonly endpointsVersion: number;
   readonly build: string;
-  /** True when the proxy supports `drain` requests. */
+  /** Only 0.7.0 reads these three: see common/pure/last-release.ts. */
   readonly tellsDrained: boolean;
-  /** The proxy reads the `name` and `timeout_ms` of a route. */
   readonly hasNamedRoutes: boolean;
-  /** The proxy's DNS server resolves the name of a stack's service only within that stack. */
   readonly hasOwnNames: boolean;
-  /** The proxy has everything that the capability `route-rules` stands for. */
+  /** The proxy is of 0.7.0 or newer. The daemon replaces any other at once. */
   readonly hasRouteRules: boolean;
   /** The proxy removes the usual identity headers, makes guarded pages private, and reads `container_subnets` and `RouteGuards.unnamed_tls`. */
   readonly hasPrivateRoutes: boolean;
@@ -1692,7 +1690,7 @@ export interface ProxyBackend {
   readonly address: string;
   readonly port: number;
   readonly specVersion: number;
-  /** Takes the place of `port` for a canary, so that an older proxy sends it no requests. */
+  /** Takes the place of `port` for a canary. */
   readonly canaryPort: number;
   /** An update or a rollback replaces this task. */
   readonly isOutdated: boolean;

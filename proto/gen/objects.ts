@@ -1610,7 +1610,7 @@ export function readNode(reader: Reader): Node {
 
 /** The machines that have a node's identity. Once there are two, only an admin changes the holder. */
 export interface NodeMachines {
-  /** The machine that runs as the node. Absent while that machine runs a release before 0.5.0. */
+  /** The machine that runs as the node. Absent from a row that a release before 0.5.0 has stored. */
   readonly holder: Machine | undefined;
   /** The holder's previous boot. If that boot connects again, two machines share the holder's id. */
   readonly formerBoot: string;
@@ -1853,7 +1853,7 @@ export interface NodeStatus {
   /** Address from which the node's session came. */
   readonly address: string;
   readonly description: NodeDescription | undefined;
-  /** The node is down, but has been silent so briefly that its host may only have paused. Level 5. */
+  /** The node is down, but has been silent so briefly that its host may only have paused. */
   readonly mayReturn: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -1949,12 +1949,15 @@ export interface NodeDescription {
   readonly issuerPublicKey: Uint8Array;
   /** False while the node's engine does not answer. */
   readonly engineAvailable: boolean;
-  /** Range of cluster levels that the node's manager can apply. */
+  /**
+   * Range of cluster levels that the node's manager can apply.
+   * Unused. Releases up to 0.7.0 store it.
+   */
   readonly levelMin: number;
   readonly levelMax: number;
   /** The node's warnings, as human-readable text. */
   readonly warnings: readonly string[];
-  /** Features that the node's worker implements; see common/pure/capabilities.ts. */
+  /** What the node's host can do; see common/pure/capabilities.ts. */
   readonly capabilities: readonly string[];
   /** IPv4 address at which the node receives VXLAN traffic. */
   readonly dataPathAddress: string;
@@ -1972,7 +1975,7 @@ export interface NodeDescription {
   readonly certificate: NodeCertificate | undefined;
   /** What the engine advertises with `node-generic-resources`. */
   readonly genericResources: readonly GenericResource[];
-  /** The node's release of Shoal, such as `0.3.0`. Empty before 0.3.0. */
+  /** The node's release of Shoal, such as `0.3.0`. Empty in a description that was stored before 0.3.0. */
   readonly shoalVersion: string;
   /** Absent while the node cannot list its volumes. The managers then keep the last inventory. */
   readonly volumes: VolumeInventory | undefined;
@@ -1986,26 +1989,24 @@ export interface NodeDescription {
   readonly floating: readonly FloatingReport[];
   /** Absent unless the node is short of memory, or has just been. */
   readonly memoryPressure: MemoryPressure | undefined;
-  /** Absent from a node without the capability `standbys`. */
   readonly standby: StandbyReport | undefined;
   /** Absent until the node has read its sockets. The managers then keep the last report. */
   readonly listeners: HostListeners | undefined;
-  /** Level 5. */
   readonly impairment: Impairment;
-  /** The warnings about tasks that take no connections, by task id. They need the feature `taskWarnings`. */
+  /** The warnings about tasks that take no connections, by task id. */
   readonly taskWarnings: ReadonlyMap<string, string>;
-  /** Such as `0.12.1`. Empty if the node has no restic. It needs the feature `resticVersions`. */
+  /** Such as `0.12.1`. Empty if the node has no restic. */
   readonly resticVersion: string;
   /**
    * The ids of the tasks without data whose processes ended while the engine was unavailable. Each is listed until it
-   * works again or ends. It needs the feature `deadTasks`.
+   * works again or ends.
    */
   readonly deadTasks: readonly string[];
-  /** The ids of the containers that the node has paused and cannot thaw. It needs the feature `frozenContainers`. */
+  /** The ids of the containers that the node has paused and cannot thaw. */
   readonly frozenContainers: readonly string[];
-  /** The file names of the shared libraries that were replaced while the daemon or the proxy uses them. It needs the feature `dueReboots`. */
+  /** The file names of the shared libraries that were replaced while the daemon or the proxy uses them. */
   readonly replacedLibraries: readonly string[];
-  /** The host's package manager asks for a reboot. It needs the feature `dueReboots`. */
+  /** The host's package manager asks for a reboot. */
   readonly rebootRequired: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -2377,9 +2378,9 @@ export interface MemoryPressure {
   /** The service that used the most memory during the shortage; empty if none was measured. */
   readonly largestServiceId: string;
   readonly largestBytes: number;
-  /** The memory went to something other than a task. Level 5. */
+  /** The memory went to something other than a task. */
   readonly outsideTasks: boolean;
-  /** The process that took it, such as `java (pid 812)`; empty if no single one did. Level 5. */
+  /** The process that took it, such as `java (pid 812)`; empty if no single one did. */
   readonly outsideProcess: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -2918,7 +2919,7 @@ export interface VolumeInventory {
   readonly databases: readonly SeenDatabase[];
   /** The host paths of copies of mounted SQLite files, with commits that the node could not write to the original. */
   readonly databasesSetAside: readonly string[];
-  /** One copy of each checkpoint. Needs the feature `checkpoints`. */
+  /** One copy of each checkpoint. */
   readonly checkpoints: readonly CheckpointCopy[];
   /** The `optionsChecksum` of those `device_volumes` that have the driver `local`. Since 0.8.0. */
   readonly deviceOptions: ReadonlyMap<string, string>;
@@ -3132,7 +3133,7 @@ export interface VolumeCopy {
   readonly isReplaceable: boolean;
   /** The copy is the mounted file system of a pair. */
   readonly isPair: boolean;
-  /** The content of `database_file`, if that is a `PG_VERSION`. Since 0.7.0. */
+  /** The content of `database_file`, if that is a `PG_VERSION`. */
   readonly databaseVersion: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -4830,7 +4831,7 @@ export function readPushedImageSpec(reader: Reader): PushedImageSpec {
 }
 
 export interface ImageVersion {
-  /** The digest of its config, `sha256:...`. Beside nodes of 0.2.0 it may be the id in a containerd image store. */
+  /** The digest of its config, `sha256:...`. A row that was stored beside nodes of 0.2.0 may have the id in a containerd image store. */
   readonly imageId: string;
   readonly platform: Platform | undefined;
   readonly sizeBytes: number;
@@ -4839,7 +4840,7 @@ export interface ImageVersion {
   readonly holders: readonly string[];
   /** Hashes of the inputs from which a client has built it for `stack`, newest first. */
   readonly buildKeys: readonly string[];
-  /** The stack that it was pushed for, if any. Needs the feature `stackTokens`, as does `is_confined`. */
+  /** The stack that it was pushed for, if any. */
   readonly stack: string;
   /** A stack token has pushed it, so the tag means this version only in that stack. */
   readonly isConfined: boolean;
@@ -5069,7 +5070,7 @@ export interface BackupState {
   /** When the volume's data was last replaced by something other than a snapshot. The retention never removes older snapshots. */
   readonly seriesMs: number;
   readonly checks: BackupChecks | undefined;
-  /** Absent if the latest housekeeping has run. Needs the feature `backupCare`. */
+  /** Absent if the latest housekeeping has run. */
   readonly skippedHousekeeping: SkippedHousekeeping | undefined;
   /** The volume's last services had `shoal.backup.schedule=none`. */
   readonly isOptedOut: boolean;
@@ -5077,7 +5078,7 @@ export interface BackupState {
   readonly series: string;
   /** The standard error of the backup command. Below level 4, it ends `error`. */
   readonly output: string;
-  /** Equals `requested` if no pending request needs its backup read back. Needs the feature `quickBackups`. */
+  /** Equals `requested` if no pending request needs its backup read back. */
   readonly quickRequest: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -5698,17 +5699,17 @@ export interface BackupSuccess {
   /** Cluster time at which the backup ended. */
   readonly atMs: number;
   readonly sizeBytes: number;
-  /** See `BackupResult.unsaved`. Needs the feature `memorySaves`. */
+  /** See `BackupResult.unsaved`. */
   readonly unsaved: string | undefined;
   /** The node that `storage_host` stood for, if any. It is set only with that field. */
   readonly storageNode: StorageNode | undefined;
-  /** See `BackupResult.storage_host`. Needs the feature `risks`. */
+  /** See `BackupResult.storage_host`. */
   readonly storageHost: string;
-  /** For the cluster: the state that was stored. Needs the feature `clusterRestores`. */
+  /** For the cluster: the state that was stored. */
   readonly state: StateMark | undefined;
-  /** Absent if the backup paused no container. Needs the feature `backupCare`. */
+  /** Absent if the backup paused no container. */
   readonly pause: BackupPause | undefined;
-  /** The snapshot is known to hold a volume's files. Needs the feature `dumpScopes`. */
+  /** The snapshot is known to hold a volume's files. */
   readonly hasFiles: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -5960,7 +5961,7 @@ export function readStateMark(reader: Reader): StateMark {
 export interface BackupPause {
   readonly durationMs: number;
   readonly method: PauseMethod;
-  /** For `PAUSE_UPLOAD`: why the node used no local copy. Empty from a node of 0.3.0. */
+  /** For `PAUSE_UPLOAD`: why the node used no local copy. Empty in a record that 0.3.0 has stored. */
   readonly reason: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -6031,7 +6032,7 @@ export interface BackupRepository {
   readonly spec: BackupRepositorySpec | undefined;
   /** The status facet: the backups of the cluster's own state. */
   readonly backups: BackupState | undefined;
-  /** The lifecycle facet. Present if the cluster was restored from this location. Needs the feature `clusterRestores`. */
+  /** The lifecycle facet. Present if the cluster was restored from this location. */
   readonly restore: ClusterRestore | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -6144,7 +6145,7 @@ export interface BackupRepositorySpec {
   readonly defaultKeep: string;
   /** When `location` replaced another one, or 0. Earlier backups are not there. */
   readonly locationSinceMs: number;
-  /** When `--take-over` gave the location to this cluster, or 0. Like the next field, it needs the feature `clusterRestores`. */
+  /** When `--take-over` gave the location to this cluster, or 0. */
   readonly takenOverAtMs: number;
   /** Describes the cluster that has the location instead. This cluster only reads there until it is empty again. */
   readonly otherOwner: string;
@@ -6960,7 +6961,6 @@ export interface VolumeHome {
   readonly vanishedAtMs: number;
   /** No service used the volume at that time. */
   readonly vanishedUnused: boolean;
-  /** Needs the feature `standbys`, as does `stale_copy_ids`. */
   readonly standby: VolumeStandby | undefined;
   /** The latest copies that left the pair without a write of their own. Any other `KeptCopy` is diverged. */
   readonly staleCopyIds: readonly string[];
@@ -6970,11 +6970,11 @@ export interface VolumeHome {
   readonly standbyImageError: string;
   /** The latest images without whose data an admin has let the volume continue. */
   readonly givenUpCopyIds: readonly string[];
-  /** The `Machine.id` of the node's holder, which outlasts the node's removal. Empty if unknown. Level 5. */
+  /** The `Machine.id` of the node's holder, which outlasts the node's removal. Empty if unknown. */
   readonly machineId: string;
-  /** The runs of jobs, as `<service id>/<iteration>`, that are later than the restored data. Level 5. */
+  /** The runs of jobs, as `<service id>/<iteration>`, that are later than the restored data. */
   readonly missedRuns: readonly string[];
-  /** Cluster time since which the data has lacked those runs, so that later backups lack them too; or 0. Needs the feature `missedSince`. */
+  /** Cluster time since which the data has lacked those runs, so that later backups lack them too; or 0. */
   readonly missedSinceMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -7818,25 +7818,25 @@ export interface VolumeOperation {
   readonly error: string;
   /** The destinations to which earlier attempts of an automatic move failed, oldest first. */
   readonly failedNodeIds: readonly string[];
-  /** Set for a restore whose files an import has staged: the client's fingerprint of them, or `archive`. Needs the feature `volumeImports`. */
+  /** Set for a restore whose files an import has staged: the client's fingerprint of them, or `archive`. */
   readonly importSource: string;
-  /** Set for a restore that brings back content which an earlier one has replaced: its id. Needs the feature `restoreUndo`, as does `stack`. */
+  /** Set for a restore that brings back content which an earlier one has replaced: its id. */
   readonly replacedId: string;
   /** The stack that a restore creates the volume for, before any service mounts it. */
   readonly stack: string;
   /** The `FailureCode` of `error` (manager/volumes/rules/changes.ts). Empty below level 4. */
   readonly errorCode: string;
-  /** Set for a move within the home. Needs the feature `standbys`. */
+  /** Set for a move within the home. */
   readonly conversion: Conversion;
-  /** What a restore sets `VolumeHome.missed_runs` to. Level 5. */
+  /** What a restore sets `VolumeHome.missed_runs` to. */
   readonly missedRuns: readonly string[];
-  /** The stack whose `DataRollback` this restore carries out. Its volumes may have different homes. Needs the feature `checkpoints`. */
+  /** The stack whose `DataRollback` this restore carries out. Its volumes may have different homes. */
   readonly rollbackOf: string;
-  /** A restore reads this copy of another volume on its node. Needs the feature `checkpoints`. */
+  /** A restore reads this copy of another volume on its node. */
   readonly source: CheckpointCopy | undefined;
-  /** The backup that has `snapshot`. Needs the feature `restoredBackups`. */
+  /** The backup that has `snapshot`. */
   readonly restored: BackupSuccess | undefined;
-  /** Cluster time since which it waits for other work, or 0. Needs the feature `waitingOperations`, as do the next two fields. */
+  /** Cluster time since which it waits for other work, or 0. */
   readonly waitingSinceMs: number;
   /** It had to wait when it was ready to stop the tasks, so no new job delays it again. */
   readonly wasReady: boolean;
@@ -8053,7 +8053,7 @@ export interface Stack {
   readonly memory: StackMemory | undefined;
   /** The lifecycle facet. */
   readonly releases: StackReleases | undefined;
-  /** The status facet. Needs the feature `imageUpdates`. */
+  /** The status facet. */
   readonly tags: StackTags | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -8162,13 +8162,12 @@ export interface StackMemory {
   readonly origin: StackOrigin | undefined;
   /** What else the client has decided about each project path. Only the client reads the values. */
   readonly pathStates: ReadonlyMap<string, string>;
-  /** Absent until the stack has data. Needs the feature `dataRecords`. */
+  /** Absent until the stack has data. */
   readonly data: StackData | undefined;
-  /** Present if the stack began on a copy of another's data. It ends with the volumes. Needs the feature `checkpoints`. */
+  /** Present if the stack began on a copy of another's data. It ends with the volumes. */
   readonly copy: StackCopy | undefined;
-  /** Needs the feature `imageUpdates`. */
   readonly updates: UpdateSettings | undefined;
-  /** Digests of the client's notes on the last deploy. They need the feature `deployNotes`. */
+  /** Digests of the client's notes on the last deploy. */
   readonly noteDigests: readonly string[];
   /** The DNS names of the project's services, deployed or not. Needs the feature `declaredNames`. */
   readonly names: readonly string[];
@@ -8545,7 +8544,7 @@ export interface DataMount {
   readonly isOfImage: boolean;
   /** The `PGDATA` that the service sets, if any. */
   readonly pgdata: string;
-  /** The image with its digest, which a database gets again after its removal. Empty after a pull. Needs the feature `databaseVersions`. */
+  /** The image with its digest, which a database gets again after its removal. Empty after a pull. */
   readonly pinnedImage: string;
   /** The database whose server a node has seen running on the mount, or empty. Needs the same feature. */
   readonly server: string;
@@ -8653,7 +8652,7 @@ export interface ImagePaths {
   readonly paths: readonly string[];
   /** The `PGDATA` that the image sets, if any. */
   readonly pgdata: string;
-  /** See `ImageBuild`. Needs the feature `databaseVersions`. */
+  /** See `ImageBuild`. */
   readonly database: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -8978,11 +8977,11 @@ export interface StackReleases {
   readonly history: readonly Release[];
   /** Present while a manager stages a release or removes the stack. */
   readonly lock: StackLock | undefined;
-  /** Present if the stack expires. Needs the feature `previews`. */
+  /** Present if the stack expires. */
   readonly preview: Preview | undefined;
-  /** The ids of the questions that the author of the latest release has accepted. Needs the feature `dataRecords`. */
+  /** The ids of the questions that the author of the latest release has accepted. */
   readonly answers: readonly string[];
-  /** Oldest first. This and the next field need the feature `stackCommands`. */
+  /** Oldest first. */
   readonly commands: readonly StackCommand[];
   /** The row exists only for the commands of a stack of `docker stack deploy`. */
   readonly isForCommands: boolean;
@@ -8990,9 +8989,9 @@ export interface StackReleases {
   readonly takesCheckpoints: boolean;
   /** The releases of a removed stack that a data rollback may need. The next release puts them back into the history. */
   readonly removed: readonly Release[];
-  /** Present from the commit of a `DataRollback` until a release succeeds. Needs the feature `checkpoints`. */
+  /** Present from the commit of a `DataRollback` until a release succeeds. */
   readonly hold: DataHold | undefined;
-  /** The number of the last release before a removal that left volumes. Needs the feature `heldReleases`. */
+  /** The number of the last release before a removal that left volumes. */
   readonly lastNumber: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -9532,7 +9531,7 @@ export interface StackLock {
   readonly id: string;
   /** Cluster time at which the leader considers the lock abandoned. */
   readonly untilMs: number;
-  /** `removal`, `update-start` for a schedule, or empty for a person's request. Needs the feature `waitingOperations`. */
+  /** `removal`, `update-start` for a schedule, or empty for a person's request. */
   readonly purpose: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -9618,33 +9617,32 @@ export interface Release {
   /** The requests to the routes of its services while they were updated. Set when it succeeds. */
   readonly tally: RequestTally | undefined;
   readonly origin: StackOrigin | undefined;
-  /** Level 5. */
   readonly probed: readonly ProbedRoute[];
-  /** The user gave no timeout. This and the next two fields need the feature `patientReleases`. */
+  /** The user gave no timeout. */
   readonly isExtensible: boolean;
   readonly extensions: readonly ReleaseExtension[];
   /** It was rolled back, and the user has since deployed what the stack runs. */
   readonly isWithdrawn: boolean;
-  /** Absent if none was wanted. Needs the feature `checkpoints`. */
+  /** Absent if none was wanted. */
   readonly checkpoint: Checkpoint | undefined;
   /** The stack was removed since, so only a data rollback can use the release. */
   readonly isRemoved: boolean;
-  /** Set if the rollback also returns the data. Needs the feature `checkpoints`. */
+  /** Set if the rollback also returns the data. */
   readonly data: DataRollback | undefined;
-  /** It only started the dependencies of a one-off, or returned to such a release. Needs the feature `oneOffReleases`. */
+  /** It only started the dependencies of a one-off, or returned to such a release. */
   readonly isForOneOff: boolean;
-  /** It only takes its checkpoint, and is no version of the stack. Needs the feature `runCheckpoints`. */
+  /** It only takes its checkpoint, and is no version of the stack. */
   readonly isCheckpointOnly: boolean;
-  /** It only moves tags to other images, and a schedule has started it. They need the feature `imageUpdates`. */
+  /** It only moves tags to other images, and a schedule has started it. */
   readonly isUpdate: boolean;
   readonly isScheduled: boolean;
-  /** Cluster time until which a removed release keeps its parts and its undo; 0 afterwards. Needs the feature `heldReleases`. */
+  /** Cluster time until which a removed release keeps its parts and its undo; 0 afterwards. */
   readonly heldUntilMs: number;
-  /** The routes that failed their probes at the end of a rollback. Needs the feature `rollbackProbes`. */
+  /** The routes that failed their probes at the end of a rollback. */
   readonly siteFailure: string;
-  /** The new services of a release without a fallback. Their names stay reserved if it fails. Needs the feature `reservedNames`. */
+  /** The new services of a release without a fallback. Their names stay reserved if it fails. */
   readonly addedNames: readonly ReservedName[];
-  /** Cluster time at which it had nothing left to wait for, or 0. This and the next two fields need the feature `waitingOperations`. */
+  /** Cluster time at which it had nothing left to wait for, or 0. */
   readonly beganAtMs: number;
   /** The nodes that ran the stack's tasks at that time. A drain of them waits for the verdict. */
   readonly nodeIds: readonly string[];
@@ -9652,7 +9650,7 @@ export interface Release {
   readonly interruption: string;
   /**
    * The databases that its rollback has left on their new image, by their name in the Compose file. A service that one of them has
-   * replaced has an empty image. Needs the feature `databaseVersions`.
+   * replaced has an empty image.
    */
   readonly keptImages: ReadonlyMap<string, string>;
   /** Needs the feature `databaseReturns`. */
@@ -10063,7 +10061,7 @@ export interface Checkpoint {
   /** 0 stands for the default. */
   readonly copyLimitMs: number;
   readonly pauseLimitMs: number;
-  /** Its release was rolled back before it had started a job, or changed any service. They need the feature `heldReleases`. */
+  /** Its release was rolled back before it had started a job, or changed any service. */
   readonly ranNoJob: boolean;
   readonly changedNothing: boolean;
   /** The release runs a job or takes a one-way step, so it fails without it. Its copy has no time limit. Needs the feature `neededCheckpoints`. */
@@ -10223,7 +10221,7 @@ export interface CheckpointVolume {
   readonly lineage: string;
   readonly generation: number;
   readonly sizeBytes: number;
-  /** See `BackupResult.unsaved`. Needs the feature `memorySaves`. */
+  /** See `BackupResult.unsaved`. */
   readonly unsaved: string | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -10531,7 +10529,7 @@ export interface ReleaseFault {
   readonly cause: string;
   readonly timedOut: boolean;
   readonly taskIds: readonly string[];
-  /** The removal of the stack has ended the release. Needs the feature `waitingOperations`. */
+  /** The removal of the stack has ended the release. */
   readonly isRemoval: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -10617,7 +10615,7 @@ export interface ReleasePart {
   readonly before: ServiceSpec | undefined;
   /** The status facet. Absent until the release has touched the service. */
   readonly step: ReleaseStep | undefined;
-  /** The network facet. Absent if an older client or manager has made the release. */
+  /** The network facet. Absent from some releases that were stored before 0.7.0. */
   readonly variables: VariableRecord | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -13399,7 +13397,6 @@ export interface TaskReadiness {
   readonly stopFault: string;
   /** With the obstacle `route`, the `HttpRoute.name` whose probe fails. */
   readonly route: string;
-  /** Needs the feature `earlyChecks`. */
   readonly earlyCheck: EarlyCheck;
   /** With `early_check`, the engine's failed checks before that one passed. Only the node's journal keeps them. */
   readonly excusedChecks: number;
@@ -13860,7 +13857,7 @@ export interface FileTreeSpec {
   /** The root is a file. */
   readonly isFile: boolean;
   readonly seeds: readonly Seed[];
-  /** The stacks and patterns of the stack tokens that have uploaded it. Needs the feature `stackTokens`. */
+  /** The stacks and patterns of the stack tokens that have uploaded it. */
   readonly uploaders: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -13954,9 +13951,9 @@ export interface Seed {
   readonly volume: string;
   /** See `TreeMount.keeps_set_id`. */
   readonly keepsSetId: boolean;
-  /** The stacks and patterns of the stack token that has sent it. Needs the feature `stackTokens`. */
+  /** The stacks and patterns of the stack token that has sent it. */
   readonly stacks: readonly string[];
-  /** The stack whose deploy has sent it. Needs the feature `seedStacks`. */
+  /** The stack whose deploy has sent it. */
   readonly stack: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -14124,10 +14121,10 @@ export interface NotifierSpec {
   readonly signingKey: Uint8Array;
   /** How long a problem must last, or stay away, before a message says so. */
   readonly holdMs: number;
-  /** The addresses of the type `email`. Level 6. */
+  /** The addresses of the type `email`. */
   readonly mailFrom: string;
   readonly mailTo: readonly string[];
-  /** The kinds of events and the stacks to which the notifier is limited. Empty means all. Level 7. */
+  /** The kinds of events and the stacks to which the notifier is limited. Empty means all. */
   readonly events: readonly string[];
   readonly stacks: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
@@ -14369,9 +14366,9 @@ export interface AnnouncedProblem {
   readonly endedAtMs: number;
   /** How often it has returned soon after its end. */
   readonly returns: number;
-  /** The id of the problem that caused it. Level 5. */
+  /** The id of the problem that caused it. */
   readonly causedBy: string;
-  /** It was announced as maintenance. Level 5. */
+  /** It was announced as maintenance. */
   readonly isMaintenance: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -14665,7 +14662,7 @@ export interface StackOrigin {
   /** The project's directory within the repository. Empty for its root. */
   readonly path: string;
   readonly commit: string;
-  /** The project had uncommitted changes. It needs the feature `deployNotes`. */
+  /** The project had uncommitted changes. */
   readonly isDirty: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -15242,7 +15239,7 @@ export function readPulledImageStatus(reader: Reader): PulledImageStatus {
   return value;
 }
 
-/** A crash, a restart, a kill or a problem, as the timeline keeps it. It outlasts its task and its service. Level 7. */
+/** A crash, a restart, a kill or a problem, as the timeline keeps it. It outlasts its task and its service. */
 export interface Incident {
   readonly id: string;
   readonly createdAtMs: number;
@@ -15847,7 +15844,7 @@ export function readKeptObjectSpec(reader: Reader): KeptObjectSpec {
   return value;
 }
 
-/** Records that the kept logs of a stack are deleted, for the nodes that have yet to learn it. Needs the feature `keptLogs`. */
+/** Records that the kept logs of a stack are deleted, for the nodes that have yet to learn it. */
 export interface LogPurge {
   /** The stack's name. */
   readonly id: string;
@@ -15994,7 +15991,7 @@ export interface UpdateSettings {
   readonly checkpoint: string;
   readonly copyLimitMs: number;
   readonly pauseLimitMs: number;
-  /** The names of the project's services. Empty after the deploy of an older client. */
+  /** The names of the project's services. Empty in some rows that were stored before 0.7.0. */
   readonly services: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -12,7 +12,7 @@ export interface PeerHello {
   /** Versions of this protocol that the sender speaks. */
   readonly protocolMin: number;
   readonly protocolMax: number;
-  /** The `id` and `boot` of the sender's `Machine`. Empty before 0.5.0. */
+  /** The `id` and `boot` of the sender's `Machine`. */
   readonly machineId: string;
   readonly machineBoot: string;
   /** Unknown fields, preserved as encoded bytes. */

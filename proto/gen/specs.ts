@@ -567,7 +567,7 @@ export interface RouteSettings {
   readonly trustedProxies: readonly string[];
   readonly accessLog: boolean;
   readonly acme: AcmeSettings | undefined;
-  /** The names of the services whose tasks count as trusted proxies, each on its own node. Needs the feature `routeRules`. */
+  /** The names of the services whose tasks count as trusted proxies, each on its own node. */
   readonly trustedServices: readonly string[];
   /** IP addresses or CIDR ranges of the load balancers whose connections must begin with a PROXY protocol header. */
   readonly proxyProtocolFrom: readonly string[];
@@ -679,7 +679,7 @@ export interface Maintenance {
   /** The text for the page; empty for the default. */
   readonly message: string;
   readonly retryAfterSeconds: number;
-  /** The stack is a closed copy, whose routes with a password, a login or an allow list still serve. An older node closes those too. Never stored. */
+  /** The stack is a closed copy, whose routes with a password, a login or an allow list still serve. A node of 0.7.0 closes those too. Never stored. */
   readonly isClosedCopy: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -2030,7 +2030,7 @@ export interface VolumeSettings {
   readonly labels: ReadonlyMap<string, string>;
   /** The user has chosen the policy. Set only where `shoal deploy` could have chosen the same one. */
   readonly isDeclared: boolean;
-  /** The `shoal.standby` labels that are in effect: bytes in decimal, by the volume's name. Needs the feature `standbys`. */
+  /** The `shoal.standby` labels that are in effect: bytes in decimal, by the volume's name. */
   readonly standbys: ReadonlyMap<string, string>;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -2130,7 +2130,7 @@ export interface HttpRoute {
   readonly name: string;
   /** The time limit for a task's response headers; 0 for the default. */
   readonly timeoutMs: number;
-  /** Absent for a route without rules. Needs the feature `routeRules`. */
+  /** Absent for a route without rules. */
   readonly rules: RouteRules | undefined;
   /** Absent for a route without guards. */
   readonly guards: RouteGuards | undefined;
@@ -3380,7 +3380,7 @@ export interface TaskSpec {
   readonly memorySwappiness: number | undefined;
   /** The exact `force_update` in decimal, where it exceeds 2^53 - 1. That field then holds the bound. */
   readonly forceUpdateDigits: string;
-  /** The task connects only within its networks. The manager sets it from `StackCopy`. Needs the feature `checkpoints`. */
+  /** The task connects only within its networks. The manager sets it from `StackCopy`. */
   readonly isIsolated: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -2,7 +2,7 @@
 import { type Draft, noBytes, noItems, Reader, Writer } from './wire.ts';
 
 export interface ReportUsageRequest {
-  /** Measures only these services; all if empty. An older node measures all. */
+  /** Measures only these services; all if empty. */
   readonly serviceIds: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -123,7 +123,7 @@ export interface ServiceUsageReport {
   readonly cpuPercent: number;
   /** Without the inactive file cache. */
   readonly memoryBytes: number;
-  /** The parts of `cpu_percent`, if the request names services. An older node sends none. */
+  /** The parts of `cpu_percent`, if the request names services. */
   readonly taskCpu: readonly TaskCpu[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -498,7 +498,7 @@ export interface InspectVolumesRequest {
   readonly digest: boolean;
   /** `free_bytes` is at least this, if the node can free that much. */
   readonly wantedBytes: number;
-  /** Also look for a database in each copy, as the inventory does. Since 0.7.0. */
+  /** Also look for a database in each copy, as the inventory does. */
   readonly contents: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

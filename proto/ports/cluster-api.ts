@@ -335,7 +335,7 @@ export interface ClusterApi {
 
   /**
    * A channel for unary calls to a node, whichever manager has its session. Besides the handler's errors, which lose their fields, a call fails
-   * with `unavailable` when the node has no session or is of a release without calls, `notImplemented`, `timeout`, `tooBusy` or `limitExceeded`.
+   * with `unavailable` when the node has no session, `notImplemented`, `timeout`, `tooBusy` or `limitExceeded`.
    */
   channelTo(nodeId: string): RpcChannel;
   /** Opens a byte stream to a handler on a node, whichever manager has its session. */

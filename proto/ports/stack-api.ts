@@ -21,10 +21,10 @@ export interface ProjectService {
   readonly isBuilt?: boolean | undefined;
   readonly recreate?: boolean;
   readonly linkAliases?: readonly string[];
-  /** Absent from a rollback, and from the request of a CLI before 0.4.0. */
+  /** Absent from a rollback. */
   readonly volumeFacts?: VolumeFacts | undefined;
   readonly groupFacts?: ReleaseGroup | undefined;
-  /** Absent from a rollback, and from the request of a CLI before 0.5.0. */
+  /** Absent from a rollback. */
   readonly variableFacts?: ServiceVariables | undefined;
 }
 

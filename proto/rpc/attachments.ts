@@ -238,13 +238,13 @@ export const attachmentReportsMethods: {
   },
 };
 
-/** A node serves this through `NodeCalls`. Since 0.6.0. */
+/** A node serves this through `NodeCalls`. */
 export interface AttachmentReportsServer {
   /** Returns those of the addresses whose container runs, is paused or is restarting. */
   reportAddresses(request: AttachedAddresses, call: ServerCall): Promise<AttachedAddresses>;
 }
 
-/** A node serves this through `NodeCalls`. Since 0.6.0. */
+/** A node serves this through `NodeCalls`. */
 export interface AttachmentReportsClient {
   /** Returns those of the addresses whose container runs, is paused or is restarting. */
   reportAddresses(

@@ -166,7 +166,7 @@ export interface DispatcherServer {
    * then open a new one.
    */
   heartbeat(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse>;
-  /** `Heartbeat` on one shared stream, which costs less. See `SessionMessage.serves_pulse`. */
+  /** `Heartbeat` on one shared stream, which costs less. */
   pulse(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse>;
   /** Streams the node's task assignments: a complete set first, then incremental changes. */
   assignments(request: AssignmentsRequest, call: ServerCall): AsyncIterable<AssignmentsMessage>;
@@ -202,7 +202,7 @@ export interface DispatcherClient {
     request: HeartbeatRequest,
     options: CallOptions,
   ): Promise<HeartbeatResponse>;
-  /** `Heartbeat` on one shared stream, which costs less. See `SessionMessage.serves_pulse`. */
+  /** `Heartbeat` on one shared stream, which costs less. */
   pulse(
     request: HeartbeatRequest,
     options: CallOptions,

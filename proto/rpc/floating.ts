@@ -30,12 +30,12 @@ export const addressChecksMethods: {
   },
 };
 
-/** Served by every node with the capability `floating`, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface AddressChecksServer {
   checkAddress(request: CheckAddressRequest, call: ServerCall): Promise<AddressCheck>;
 }
 
-/** Served by every node with the capability `floating`, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface AddressChecksClient {
   checkAddress(
     request: CheckAddressRequest,

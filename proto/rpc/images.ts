@@ -136,19 +136,19 @@ export const imageDirectoryMethods: {
 
 /** Served by every manager. */
 export interface ImageDirectoryServer {
-  /** Returns those of the images that no service runs or can roll back to. Managers of 0.2.0 do not serve it. */
+  /** Returns those of the images that no service runs or can roll back to. */
   selectUnused(request: ImageList, call: ServerCall): Promise<ImageList>;
   /** The nodes that hold an image. Fails with `notFound` if it is not a pushed image. */
   findImage(request: FindImageRequest, call: ServerCall): Promise<FindImageResponse>;
   /** Records that the calling node has a copy of an image, or has lost it. */
   reportImage(request: ReportImageRequest, call: ServerCall): Promise<ReportImageResponse>;
-  /** Looks for a node whose engine has a tag that the caller could not pull. Managers of 0.2.0 do not serve it. */
+  /** Looks for a node whose engine has a tag that the caller could not pull. */
   findTag(request: FindTagRequest, call: ServerCall): Promise<FindTagResponse>;
 }
 
 /** Served by every manager. */
 export interface ImageDirectoryClient {
-  /** Returns those of the images that no service runs or can roll back to. Managers of 0.2.0 do not serve it. */
+  /** Returns those of the images that no service runs or can roll back to. */
   selectUnused(
     request: ImageList,
     options: CallOptions,
@@ -163,7 +163,7 @@ export interface ImageDirectoryClient {
     request: ReportImageRequest,
     options: CallOptions,
   ): Promise<ReportImageResponse>;
-  /** Looks for a node whose engine has a tag that the caller could not pull. Managers of 0.2.0 do not serve it. */
+  /** Looks for a node whose engine has a tag that the caller could not pull. */
   findTag(
     request: FindTagRequest,
     options: CallOptions,
@@ -271,21 +271,20 @@ export const nodeImagesMethods: {
   },
 };
 
-/** Served by every node with the capability `images`, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface NodeImagesServer {
   /** Describes an image of the node's engine. Fails with `notFound`. */
   describeImage(request: DescribeImageRequest, call: ServerCall): Promise<DescribeImageResponse>;
   /** Removes the node's copy of an image that is no longer pushed, unless another tag names it. */
   dropImage(request: DropImageRequest, call: ServerCall): Promise<DropImageResponse>;
-  /** These two need the capability `image-archives`. */
   listImages(request: ListImagesRequest, call: ServerCall): Promise<ImageInventory>;
   /** Replaces the node's assignment of archives. The node writes them in the background. */
   keepImages(request: KeepImagesRequest, call: ServerCall): Promise<KeepImagesResponse>;
-  /** Returns once the node has archived the image, or has failed to. Since 0.7.0. */
+  /** Returns once the node has archived the image, or has failed to. */
   archiveImage(request: ImageToArchive, call: ServerCall): Promise<KeepImagesResponse>;
 }
 
-/** Served by every node with the capability `images`, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface NodeImagesClient {
   /** Describes an image of the node's engine. Fails with `notFound`. */
   describeImage(
@@ -297,7 +296,6 @@ export interface NodeImagesClient {
     request: DropImageRequest,
     options: CallOptions,
   ): Promise<DropImageResponse>;
-  /** These two need the capability `image-archives`. */
   listImages(
     request: ListImagesRequest,
     options: CallOptions,
@@ -307,7 +305,7 @@ export interface NodeImagesClient {
     request: KeepImagesRequest,
     options: CallOptions,
   ): Promise<KeepImagesResponse>;
-  /** Returns once the node has archived the image, or has failed to. Since 0.7.0. */
+  /** Returns once the node has archived the image, or has failed to. */
   archiveImage(
     request: ImageToArchive,
     options: CallOptions,
@@ -403,29 +401,29 @@ export const imageFetchesMethods: {
   },
 };
 
-/** Served by every node with the capability `image-fetches`, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface ImageFetchesServer {
   /** Returns once the node's engine has the image. Fails with `notFound` and the cause. */
   fetchImage(request: FetchImageRequest, call: ServerCall): Promise<FetchImageResponse>;
-  /** Says how far a running `FetchImage` of that image has come. Since 0.5.0. */
+  /** Says how far a running `FetchImage` of that image has come. */
   readProgress(request: FetchImageRequest, call: ServerCall): Promise<FetchProgress>;
-  /** Writes the file trees of a service's next task ahead of time. `ReadProgress` takes the service's id for an image. Since 0.6.0. */
+  /** Writes the file trees of a service's next task ahead of time. `ReadProgress` takes the service's id for an image. */
   prepareFiles(request: PrepareFilesRequest, call: ServerCall): Promise<FetchProgress>;
 }
 
-/** Served by every node with the capability `image-fetches`, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface ImageFetchesClient {
   /** Returns once the node's engine has the image. Fails with `notFound` and the cause. */
   fetchImage(
     request: FetchImageRequest,
     options: CallOptions,
   ): Promise<FetchImageResponse>;
-  /** Says how far a running `FetchImage` of that image has come. Since 0.5.0. */
+  /** Says how far a running `FetchImage` of that image has come. */
   readProgress(
     request: FetchImageRequest,
     options: CallOptions,
   ): Promise<FetchProgress>;
-  /** Writes the file trees of a service's next task ahead of time. `ReadProgress` takes the service's id for an image. Since 0.6.0. */
+  /** Writes the file trees of a service's next task ahead of time. `ReadProgress` takes the service's id for an image. */
   prepareFiles(
     request: PrepareFilesRequest,
     options: CallOptions,
@@ -515,7 +513,7 @@ export const imageOriginsMethods: {
   },
 };
 
-/** Served by every node since 0.6.0, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface ImageOriginsServer {
   /** Says which registry digests the node's copy of an image has. Fails with `notFound`. */
   readOrigin(request: ReadOriginRequest, call: ServerCall): Promise<ImageOrigin>;
@@ -523,11 +521,11 @@ export interface ImageOriginsServer {
   readBuild(request: ReadOriginRequest, call: ServerCall): Promise<ImageBuild>;
   /** Asks the image's registry, through the node's engine. */
   lookUpImage(request: FetchImageRequest, call: ServerCall): Promise<RegistryImage>;
-  /** Reads all tags of the image's repository. Fails with `unavailable` and the cause. Since 0.7.0. */
+  /** Reads all tags of the image's repository. Fails with `unavailable` and the cause. */
   findNewerTags(request: FetchImageRequest, call: ServerCall): Promise<NewerTags>;
 }
 
-/** Served by every node since 0.6.0, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface ImageOriginsClient {
   /** Says which registry digests the node's copy of an image has. Fails with `notFound`. */
   readOrigin(
@@ -544,7 +542,7 @@ export interface ImageOriginsClient {
     request: FetchImageRequest,
     options: CallOptions,
   ): Promise<RegistryImage>;
-  /** Reads all tags of the image's repository. Fails with `unavailable` and the cause. Since 0.7.0. */
+  /** Reads all tags of the image's repository. Fails with `unavailable` and the cause. */
   findNewerTags(
     request: FetchImageRequest,
     options: CallOptions,
@@ -612,13 +610,13 @@ export const spareImagesMethods: {
   },
 };
 
-/** Served by every node since 0.6.0, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface SpareImagesServer {
   /** Pulls an image that no task of the node needs yet. Fails with `notFound` and the cause. */
   pullSpare(request: FetchImageRequest, call: ServerCall): Promise<SparePull>;
 }
 
-/** Served by every node since 0.6.0, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface SpareImagesClient {
   /** Pulls an image that no task of the node needs yet. Fails with `notFound` and the cause. */
   pullSpare(

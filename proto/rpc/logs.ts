@@ -131,13 +131,13 @@ export const keptLogsMethods: {
   },
 };
 
-/** Served through `NodeCalls`. An older node fails with `notImplemented`. */
+/** Served through `NodeCalls`. */
 export interface KeptLogsServer {
   /** Lists the logs that the node keeps or is yet to keep, and those that it has lost. `LogRead` reads them like any other. */
   listKeptLogs(request: ListKeptLogsRequest, call: ServerCall): Promise<KeptLogList>;
 }
 
-/** Served through `NodeCalls`. An older node fails with `notImplemented`. */
+/** Served through `NodeCalls`. */
 export interface KeptLogsClient {
   /** Lists the logs that the node keeps or is yet to keep, and those that it has lost. `LogRead` reads them like any other. */
   listKeptLogs(

@@ -88,13 +88,13 @@ export const routeProbesMethods: {
   },
 };
 
-/** Served by nodes with the capability `route-probes`, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface RouteProbesServer {
   /** Sends a request to one of the node's tasks. It does not pass the proxy, so no figure counts it. */
   probeRoute(request: ProbeRouteRequest, call: ServerCall): Promise<ProbeRouteResponse>;
 }
 
-/** Served by nodes with the capability `route-probes`, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface RouteProbesClient {
   /** Sends a request to one of the node's tasks. It does not pass the proxy, so no figure counts it. */
   probeRoute(

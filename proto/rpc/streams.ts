@@ -30,13 +30,13 @@ export const nodeStreamsMethods: {
   },
 };
 
-/** Served by every node with the capability `streams`, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface NodeStreamsServer {
   /** The node opens a connection to its session's manager, and serves the stream on it. */
   connectStream(request: ConnectStreamRequest, call: ServerCall): Promise<ConnectStreamResponse>;
 }
 
-/** Served by every node with the capability `streams`, through `NodeCalls`. */
+/** Served by every node, through `NodeCalls`. */
 export interface NodeStreamsClient {
   /** The node opens a connection to its session's manager, and serves the stream on it. */
   connectStream(

@@ -62,13 +62,13 @@ export const usageReportsMethods: {
   },
 };
 
-/** Served through `NodeCalls` by every node that has the capability `usage`. */
+/** Served through `NodeCalls` by every node. */
 export interface UsageReportsServer {
   /** Measures the running containers of the node's tasks. Fails if the engine does not list them. */
   reportUsage(request: ReportUsageRequest, call: ServerCall): Promise<NodeUsageReport>;
 }
 
-/** Served through `NodeCalls` by every node that has the capability `usage`. */
+/** Served through `NodeCalls` by every node. */
 export interface UsageReportsClient {
   /** Measures the running containers of the node's tasks. Fails if the engine does not list them. */
   reportUsage(
@@ -114,13 +114,13 @@ export const callerReportsMethods: {
   },
 };
 
-/** Served through `NodeCalls`. An older node fails with `notImplemented`. */
+/** Served through `NodeCalls`. */
 export interface CallerReportsServer {
   /** Looks for connections from other containers to the node's tasks. Fails if the kernel does not list them. */
   reportCallers(request: ReportCallersRequest, call: ServerCall): Promise<CallersReport>;
 }
 
-/** Served through `NodeCalls`. An older node fails with `notImplemented`. */
+/** Served through `NodeCalls`. */
 export interface CallerReportsClient {
   /** Looks for connections from other containers to the node's tasks. Fails if the kernel does not list them. */
   reportCallers(
@@ -166,13 +166,13 @@ export const listenerReportsMethods: {
   },
 };
 
-/** Served through `NodeCalls` by every node that has the capability `listeners`. */
+/** Served through `NodeCalls` by every node. */
 export interface ListenerReportsServer {
   /** Reads the host's sockets now. The node's description can be a minute older. */
   reportListeners(request: ReportListenersRequest, call: ServerCall): Promise<HostListeners>;
 }
 
-/** Served through `NodeCalls` by every node that has the capability `listeners`. */
+/** Served through `NodeCalls` by every node. */
 export interface ListenerReportsClient {
   /** Reads the host's sockets now. The node's description can be a minute older. */
   reportListeners(
@@ -228,13 +228,13 @@ export const historyReportsMethods: {
   },
 };
 
-/** Served through `NodeCalls` by every node that has the capability `history`. Neither call measures a container. */
+/** Served through `NodeCalls` by every node. Neither call measures a container. */
 export interface HistoryReportsServer {
   reportHistory(request: ReportHistoryRequest, call: ServerCall): Promise<HistoryReport>;
   reportHostUse(request: ReportHostUseRequest, call: ServerCall): Promise<HostUseReport>;
 }
 
-/** Served through `NodeCalls` by every node that has the capability `history`. Neither call measures a container. */
+/** Served through `NodeCalls` by every node. Neither call measures a container. */
 export interface HistoryReportsClient {
   reportHistory(
     request: ReportHistoryRequest,
@@ -291,13 +291,13 @@ export const diskReportsMethods: {
   },
 };
 
-/** Served through `NodeCalls`. An older node fails with `notImplemented`. */
+/** Served through `NodeCalls`. */
 export interface DiskReportsServer {
   /** Starts a measurement unless one is recent enough, and waits only briefly for it. */
   reportDisks(request: ReportDisksRequest, call: ServerCall): Promise<DisksReport>;
 }
 
-/** Served through `NodeCalls`. An older node fails with `notImplemented`. */
+/** Served through `NodeCalls`. */
 export interface DiskReportsClient {
   /** Starts a measurement unless one is recent enough, and waits only briefly for it. */
   reportDisks(

@@ -157,26 +157,26 @@ export const nodeVolumesMethods: {
   },
 };
 
-/** Served through `NodeCalls` by every node that has the capability `volumes`. */
+/** Served through `NodeCalls` by every node. */
 export interface NodeVolumesServer {
   inspectVolumes(request: InspectVolumesRequest, call: ServerCall): Promise<InspectVolumesResponse>;
   /** Records that the node's copy is the home. Fails with `failedPrecondition` if the copy has a newer generation or was sealed at this one. */
   markVolume(request: MarkVolumeRequest, call: ServerCall): Promise<MarkVolumeResponse>;
   /** Removes the node's copy. Of a host path it removes only the record. Fails with `failedPrecondition` while a container or a job uses it. */
   removeVolume(request: RemoveVolumeRequest, call: ServerCall): Promise<RemoveVolumeResponse>;
-  /** Deletes content that a restore has replaced. Content that is already gone is no error. Nodes before 0.4.0 lack this call. */
+  /** Deletes content that a restore has replaced. Content that is already gone is no error. */
   removeReplaced(request: RemoveReplacedRequest, call: ServerCall): Promise<RemoveReplacedResponse>;
-  /** Deletes a `KeptCopy`. It waits for an image to be taken down. Needs the capability `standbys`, as does `LeavePair`. */
+  /** Deletes a `KeptCopy`. It waits for an image to be taken down. */
   removeKept(request: RemoveKeptRequest, call: ServerCall): Promise<RemoveKeptResponse>;
   /** Puts the plain copy that a conversion has filled in the pair's place. Idempotent. Fails with `corrupt` if that copy is gone. */
   leavePair(request: LeavePairRequest, call: ServerCall): Promise<LeavePairResponse>;
-  /** Reads a range of a pair's copy from the disk. Needs the capability `standby-checks`. */
+  /** Reads a range of a pair's copy from the disk. */
   checksumCopy(request: ChecksumCopyRequest, call: ServerCall): Promise<ChecksumCopyResponse>;
   /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
   pullImage(request: PullImageRequest, call: ServerCall): Promise<PullImageResponse>;
 }
 
-/** Served through `NodeCalls` by every node that has the capability `volumes`. */
+/** Served through `NodeCalls` by every node. */
 export interface NodeVolumesClient {
   inspectVolumes(
     request: InspectVolumesRequest,
@@ -192,12 +192,12 @@ export interface NodeVolumesClient {
     request: RemoveVolumeRequest,
     options: CallOptions,
   ): Promise<RemoveVolumeResponse>;
-  /** Deletes content that a restore has replaced. Content that is already gone is no error. Nodes before 0.4.0 lack this call. */
+  /** Deletes content that a restore has replaced. Content that is already gone is no error. */
   removeReplaced(
     request: RemoveReplacedRequest,
     options: CallOptions,
   ): Promise<RemoveReplacedResponse>;
-  /** Deletes a `KeptCopy`. It waits for an image to be taken down. Needs the capability `standbys`, as does `LeavePair`. */
+  /** Deletes a `KeptCopy`. It waits for an image to be taken down. */
   removeKept(
     request: RemoveKeptRequest,
     options: CallOptions,
@@ -207,7 +207,7 @@ export interface NodeVolumesClient {
     request: LeavePairRequest,
     options: CallOptions,
   ): Promise<LeavePairResponse>;
-  /** Reads a range of a pair's copy from the disk. Needs the capability `standby-checks`. */
+  /** Reads a range of a pair's copy from the disk. */
   checksumCopy(
     request: ChecksumCopyRequest,
     options: CallOptions,
@@ -336,7 +336,7 @@ export const volumeHomesMethods: {
 export interface VolumeHomesServer {
   /** A user has removed the calling node's copy by name. If that was the home, the next task may start empty. */
   reportRemoval(request: ReportRemovalRequest, call: ServerCall): Promise<ReportRemovalResponse>;
-  /** Lists the checkpoints that the calling node may delete for disk space, oldest first. Since 0.6.0. */
+  /** Lists the checkpoints that the calling node may delete for disk space, oldest first. */
   spareCheckpoints(request: SpareCheckpointsRequest, call: ServerCall): Promise<CheckpointIds>;
   /** Selects the calling node's volumes that a service mounts, even one without a task. Since 0.8.0. */
   declaredVolumes(request: VolumeNames, call: ServerCall): Promise<VolumeNames>;
@@ -349,7 +349,7 @@ export interface VolumeHomesClient {
     request: ReportRemovalRequest,
     options: CallOptions,
   ): Promise<ReportRemovalResponse>;
-  /** Lists the checkpoints that the calling node may delete for disk space, oldest first. Since 0.6.0. */
+  /** Lists the checkpoints that the calling node may delete for disk space, oldest first. */
   spareCheckpoints(
     request: SpareCheckpointsRequest,
     options: CallOptions,

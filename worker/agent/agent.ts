@@ -13,7 +13,6 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { DataPlaneFacts } from '../../proto/gen/diagnosis.ts';
-import { standbyReportFor } from './older-managers.ts';
 import { reportOf, statusIn } from './task-reports.ts';
 import type { Assignment, NodeNetwork, SessionMessage } from '../../proto/gen/dispatcher.ts';
 import {
@@ -164,7 +163,6 @@ export class Agent implements AsyncDisposable {
   readonly #watch: ManagerWatch;
   readonly #tasks: TaskSet;
   readonly #applier: EndpointApplier;
-  readonly #incarnation: string;
   readonly #engineChanged = new Wakeup();
   /** The engine's part of the description, while no event has outdated it. The engine starts programs to compile it. */
   #engineFacts: Promise<NodeDescription> | undefined;
@@ -181,7 +179,6 @@ export class Agent implements AsyncDisposable {
     this.#parts = parts;
     this.#group = new TaskGroup(parent);
     this.#watch = new ManagerWatch(parts);
-    this.#incarnation = parts.random.fork('incarnation').u32().toString(36);
     this.#tasks = new TaskSet({
       executor: parts.executor,
       secrets: parts.secrets,
@@ -487,7 +484,7 @@ export class Agent implements AsyncDisposable {
     return describe({
       ...description,
       floating: floating?.reports ?? [],
-      standby: standbyReportFor(this.#parts.journal.content.topology, standbys?.report),
+      standby: standbys?.report,
       frozenContainers: volumes?.frozen.ids ?? [],
       deadTasks: processes?.deadTasks ?? [],
       impairment: this.impairment,
@@ -533,7 +530,6 @@ export class Agent implements AsyncDisposable {
       reporter: this.#reporter,
       watch: this.#watch,
       hello: {
-        incarnation: this.#incarnation,
         machine: this.#parts.machine?.(),
         description: this.#description,
         assignmentsVersion: this.#parts.journal.content.mark.assignmentsVersion,

@@ -18,12 +18,6 @@ import {
 import { nodeCallsClient } from '../../proto/rpc/calls.ts';
 import type { StreamServer } from './stream-server.ts';
 
-/**
- * Delay before the agent reopens the call stream to an older manager that does not implement it, in
- * milliseconds.
- */
-const olderManagerMs = 60_000;
-
 export interface CallServerParts {
   /** The unary methods that managers may call on this node. */
   readonly handlers: readonly RpcHandler[];
@@ -45,15 +39,6 @@ export class CallServer {
    * ends. @throws ShoalError the reason why the stream ended
    */
   async serve(channel: RpcChannel, sessionId: string, signal: AbortSignal): Promise<void> {
-    try {
-      await this.#listen(channel, sessionId, signal);
-    } catch (error) {
-      if (!isShoalError(error, 'notImplemented')) throw error;
-      await this.#parts.clock.sleep(olderManagerMs, signal);
-    }
-  }
-
-  async #listen(channel: RpcChannel, sessionId: string, signal: AbortSignal): Promise<void> {
     await using group = new TaskGroup(signal);
     const client = nodeCallsClient(channel);
     const { handlers, streams } = this.#parts;

@@ -14,8 +14,6 @@ import { certificateFeedClient, type ChallengeChecksServer } from '../../proto/r
 import type { RouteCertificates } from '../proxy/port.ts';
 import type { SessionServer } from './session.ts';
 
-/** Delay before the stream is opened again on a manager of an older release. */
-const olderManagerMs = 60_000;
 const challengePollMs = 50;
 
 interface FollowerParts {
@@ -39,16 +37,11 @@ export class CertificateFollower implements SessionServer, ChallengeChecksServer
   async serve(channel: RpcChannel, sessionId: string, signal: AbortSignal): Promise<void> {
     const request = newWatchCertificatesRequest({ sessionId });
     const entries = new Map<string, ServedCertificate>();
-    try {
-      const updates = certificateFeedClient(channel).watchCertificates(request, { signal });
-      for await (const { put, remove, last } of updates) {
-        for (const id of remove) entries.delete(id);
-        for (const entry of put) entries.set(entry.id, entry);
-        if (last) await this.#apply([...entries.values()], signal);
-      }
-    } catch (error) {
-      if (!isShoalError(error, 'notImplemented')) throw error;
-      await this.#parts.clock.sleep(olderManagerMs, signal);
+    const updates = certificateFeedClient(channel).watchCertificates(request, { signal });
+    for await (const { put, remove, last } of updates) {
+      for (const id of remove) entries.delete(id);
+      for (const entry of put) entries.set(entry.id, entry);
+      if (last) await this.#apply([...entries.values()], signal);
     }
   }
 

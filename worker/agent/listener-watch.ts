@@ -55,11 +55,10 @@ export class ListenerWatch implements ListenerReportsServer {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, state, failures } = this.#parts;
+    const { clock, failures } = this.#parts;
     let [causes, changedAtMs, readAtMs] = ['', -Infinity, -Infinity];
     for (;;) {
       await clock.sleep(pollDelayMs(clock, eagerMs), signal);
-      if (state().topology?.storesListeners !== true) continue;
       const nowMs = clock.nowMs();
       const now = [
         ...this.#hostTasks().map(({ taskId }) => taskId),

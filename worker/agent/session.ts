@@ -53,7 +53,6 @@ const streamRetryMs = 100;
 export type Intent = 'returning' | 'leaving';
 
 export interface Hello {
-  readonly incarnation: string;
   readonly machine?: Machine | undefined;
   readonly description: NodeDescription;
   readonly assignmentsVersion: number;
@@ -130,7 +129,6 @@ export class Session {
   #intent: Intent | undefined;
   /** True while the manager asks for extra heartbeats. */
   #isSuspected = false;
-  #servesPulse = false;
   /** False if the cluster has one manager. */
   #hasChoice = true;
   readonly #beatDue = new Wakeup();
@@ -151,7 +149,6 @@ export class Session {
       newSessionRequest({
         protocolMin: workerProtocol,
         protocolMax: workerProtocol,
-        nodeIncarnation: hello.incarnation,
         machine: hello.machine,
         description: hello.description,
         assignmentsVersion: hello.assignmentsVersion,
@@ -197,7 +194,6 @@ export class Session {
     this.#heartbeatPeriodMs = message.heartbeatPeriodMs;
     this.#clusterIncarnation = message.clusterIncarnation;
     this.#incarnationHeard.notify();
-    this.#servesPulse = message.servesPulse;
     this.#hasChoice = message.managers.length > 1;
     if (message.suspected && !this.#isSuspected) this.beatNow();
     this.#isSuspected = message.suspected;
@@ -285,7 +281,7 @@ export class Session {
   }
 
   async #send(request: HeartbeatRequest, signal: AbortSignal, lateMs = 0): Promise<void> {
-    const answer = this.#client[this.#servesPulse ? 'pulse' : 'heartbeat'](request, { signal });
+    const answer = this.#client.pulse(request, { signal });
     const wait = { periodMs: this.#heartbeatPeriodMs, hasChoice: this.#hasChoice, lateMs };
     const { watch } = this.#parts;
     watch.expectContact();

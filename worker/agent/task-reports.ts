@@ -1,5 +1,5 @@
-// A status leaves the process with its code, output, notice and readiness beside it. Release 0.3.0 keeps the unknown fields of a status,
-// from a report or from the journal, and its manager would store a field that the cluster's level forbids.
+// A status leaves the process with its code, output, notice and readiness beside it, in a report or in the journal. A journal that
+// a release before 0.4.0 has stored lacks those fields.
 import { reportedMessage } from '../../common/pure/health-note.ts';
 import { isStoppingUnhealthy, splitStatusMessage } from '../../common/pure/older-texts.ts';
 import {

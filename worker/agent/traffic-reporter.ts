@@ -3,7 +3,6 @@ import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import { Wakeup } from '../../common/run/wakeup.ts';
 import { newReportTrafficRequest } from '../../proto/gen/traffic.ts';
 import { trafficClient } from '../../proto/rpc/traffic.ts';
 import type { PublishedPorts } from '../proxy/port.ts';
@@ -49,9 +48,7 @@ export function trafficReporter(
       } catch (error) {
         history?.followTraffic(false);
         if (!isShoalError(error) || error.code === 'notFound') throw error;
-        // A manager of an older release takes no reports, and its upgrade ends the session.
-        if (error.code === 'notImplemented') await new Wakeup().wait(signal);
-        else await clock.sleep(limits.trafficReportMs, signal);
+        await clock.sleep(limits.trafficReportMs, signal);
       }
     },
   };

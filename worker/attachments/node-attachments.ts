@@ -75,8 +75,7 @@ export class NodeAttachments implements ContainerAttachments {
       return network && this.bridged(network);
     } catch (error) {
       if (signal.aborted || !isShoalError(error) || error.code === 'ambiguous') throw error;
-      if (!isKnown || error.code === 'notFound' || error.code === 'notImplemented')
-        return undefined;
+      if (!isKnown || error.code === 'notFound') return undefined;
       throw noManager(ref, error);
     }
   }

@@ -187,8 +187,6 @@ export class AttachmentReconciler {
       await this.#pass(link.client, signal);
     } catch (error) {
       if (!isShoalError(error)) throw error;
-      // A manager of the previous release has no attachments.
-      if (error.code === 'notImplemented') return undefined;
       log.at('debug', 'cannot reconcile network attachments; retrying', { error });
       return retryMs;
     }

@@ -63,18 +63,14 @@ export class OwnNames {
   }
 }
 
-/** True if a stack with a task on the node has a name that something outside it has on one of those tasks' networks. */
-export function hasContestedName(
-  sets: readonly EndpointSet[],
-  nodeId: string,
-  namesOf: typeof serviceNames = serviceNames,
-): boolean {
+/** True if a stack with a task on the node has only declared a name that something outside it has on one of those tasks' networks. */
+export function hasContestedName(sets: readonly EndpointSet[], nodeId: string): boolean {
   const stacks = Map.groupBy(sets, ({ stack }) => stack);
   return stacks.entries().some(([stack, own]) => {
     const local = own.flatMap(({ members }) => members.filter((one) => one.nodeId === nodeId));
     if (stack === '' || local.length === 0) return false;
     const ids = new Set(local.flatMap(({ addresses }) => addresses.map((one) => one.networkId)));
-    const names = namesOf(own);
+    const names = onlyDeclaredNames(own);
     const isContested = (name: string): boolean => names.has(name.toLowerCase());
     return sets.some(({ stack: other, networks, members }) => {
       const shared = other === stack ? [] : networks.filter(({ networkId }) => ids.has(networkId));
@@ -89,7 +85,7 @@ function serviceNames(sets: readonly EndpointSet[]): ReadonlySet<string> {
 }
 
 /** The names that only `declaredNames` protects, given the sets of one stack. */
-export function onlyDeclaredNames(sets: readonly EndpointSet[]): ReadonlySet<string> {
+function onlyDeclaredNames(sets: readonly EndpointSet[]): ReadonlySet<string> {
   return new Set(sets.flatMap((set) => set.declaredNames)).difference(serviceNames(sets));
 }
 

@@ -8,7 +8,7 @@ import { buildRepository, resultTagOf } from '../../common/pure/image-reference.
 
 /** From 42 days down to 0. `keep-storage` would need the cache's size, and knows no inodes. */
 const unusedSeconds = Array.from({ length: 29 }, (_, step) => Math.floor(1.75 ** (27 - step)));
-/** Time for an older client, which reports no phase, to push the result of its build. */
+/** Time for a client that reports no phase to push the result of its build. */
 const pushMs = 600_000;
 const emptyMs = 90_000;
 
@@ -33,7 +33,7 @@ export class BuildCache implements Reclaimer {
     this.#parts = parts;
   }
 
-  /** Notices the builds of older releases and clients, before `BuildLeftovers` removes their tags. */
+  /** Notices the builds that no deploy has reported, before `BuildLeftovers` removes their tags. */
   async run(signal: AbortSignal): Promise<void> {
     do await this.#parts.clock.sleep(pushMs, signal);
     while (!(await this.noteBuilds(signal).catch(ignoreFailure)));

@@ -1,5 +1,5 @@
 import type { RpcChannel } from '../../common/ports/rpc.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { newListenLogsRequest } from '../../proto/gen/logs.ts';
@@ -9,9 +9,6 @@ import type { LogBrokerClient } from '../../proto/rpc/logs.ts';
 import { LogPublisher } from './log-publisher.ts';
 import { taskLog } from './task-log.ts';
 import type { TaskLogParts } from './task-log.ts';
-
-/** Delay before the agent retries an older manager that has no log broker, in milliseconds. */
-const noBrokerMs = 60_000;
 
 /** One stream of log subscriptions from the manager, and the log reads that it started. */
 interface Listening {
@@ -34,15 +31,7 @@ export class LogServer {
    * reads. @throws ShoalError the reason why the stream ended
    */
   async serve(channel: RpcChannel, sessionId: string, signal: AbortSignal): Promise<void> {
-    try {
-      await this.#listen(logBrokerClient(channel), sessionId, signal);
-    } catch (error) {
-      if (!isShoalError(error, 'notImplemented')) throw error;
-      await this.#parts.clock.sleep(noBrokerMs, signal);
-    }
-  }
-
-  async #listen(client: LogBrokerClient, sessionId: string, signal: AbortSignal): Promise<void> {
+    const client = logBrokerClient(channel);
     await using group = new TaskGroup(signal);
     const listening = { client, sessionId, group, reads: new Map<string, AbortController>() };
     group.spawn('orders', async (inner) => {

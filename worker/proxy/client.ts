@@ -35,7 +35,6 @@ import { ProxyWatchdog, type ProxyKiller } from './watchdog.ts';
 import { maxProxyRequests } from './limits.ts';
 import { deadlines } from '../deadlines.ts';
 import { restrictsAccess } from '../../common/pure/service-routes.ts';
-import { hasRules } from '../dataplane/http/proxy-routes.ts';
 
 const dialRetryMs = 25;
 const reconnectBackoff = { firstMs: 100, maxMs: 10_000 };
@@ -43,8 +42,6 @@ const reconnectBackoff = { firstMs: 100, maxMs: 10_000 };
 const lastWordMs = 100;
 /** A connection to the proxy that lasted this long resets the reconnect backoff. */
 const stableMs = 5_000;
-/** Polling interval for an older proxy that does not send drain notifications. */
-const drainPollMs = 250;
 
 /**
  * The proxy process's state. `unknown`: not checked yet. `absent`: no proxy runs. `starting`:
@@ -93,8 +90,6 @@ interface Wanted {
   readonly endpoints: Uint8Array;
   /** There is a port to listen on, so a proxy has to run. */
   readonly needsProxy: boolean;
-  readonly needsNamedRoutes: boolean;
-  readonly needsRouteRules: boolean;
   readonly needsPrivateRoutes: boolean;
   readonly planFailures: readonly PortFailure[];
 }
@@ -177,10 +172,6 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       version,
       endpoints,
       needsProxy: plan.ports.length > 0 || httpListenPorts(http).length > 0,
-      needsNamedRoutes: http?.routes.some((one) => one.name || one.timeoutMs) === true,
-      // Behind a trusted proxy, an older one sends a `Forwarded` that contradicts `X-Forwarded-*`.
-      needsRouteRules:
-        http?.routes.some((one) => hasRules(one) || http.trustedProxies.length > 0) === true,
       needsPrivateRoutes: http?.routes.some(restrictsAccess) === true,
       planFailures: plan.failures,
     };
@@ -234,11 +225,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       const session = this.#session;
       // Without a proxy process there are no proxied connections to wait for.
       if (session === undefined) return;
-      const { tellsDrained } = await session.hello;
-      const isDrained = tellsDrained
-        ? await awaitSignal(session.drained(taskId), signal)
-        : await this.#pollDrained(session, taskId, signal);
-      if (isDrained) return;
+      if (await awaitSignal(session.drained(taskId), signal)) return;
     }
   }
 
@@ -265,7 +252,6 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       version: this.#version,
       failures: this.#failures,
       ...(this.#hasCertificates && { hasCertificates: true }),
-      ...(this.#session && !this.#hello.hasRouteRules && { lacksRules: true }),
       ...error,
     };
   }
@@ -294,23 +280,6 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       throw new ShoalError('unavailable', 'proxy process has not applied the DNS records', {
         cause,
       });
-    }
-  }
-
-  /**
-   * Polls an older proxy that sends no drain notifications until the task has no connections.
-   * Returns false if the control connection closes first.
-   */
-  async #pollDrained(session: ProxySession, taskId: string, signal: AbortSignal): Promise<boolean> {
-    try {
-      for (;;) {
-        const { tasks } = await awaitSignal(session.stats(), signal);
-        if (!tasks.some((task) => task.taskId === taskId)) return true;
-        await this.#dependencies.clock.sleep(drainPollMs, signal);
-      }
-    } catch (error) {
-      if (!isShoalError(error, 'unavailable')) throw error;
-      return false;
     }
   }
 
@@ -396,7 +365,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       const hello = await withStallLimit(deadline, (inner) => awaitSignal(session.hello, inner));
       this.#watchdog.reset();
       this.#hello = hello;
-      if (hello.protocol !== proxyProtocol || !this.#isUsable()) {
+      if (!isSupported(hello) || !this.#isUsable()) {
         await this.#replace(session, hello, signal);
         return;
       }
@@ -417,7 +386,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   }
 
   /**
-   * Asks a proxy of another protocol version to stop. It releases the control socket and its ports
+   * Asks a proxy of another version to stop. It releases the control socket and its ports
    * immediately, and drains its connections afterwards.
    */
   async #replace(session: ProxySession, hello: ProxyHello, signal: AbortSignal): Promise<void> {
@@ -426,7 +395,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
     // A daemon that is shutting down must not stop this proxy, because it would not start the
     // successor.
     signal.throwIfAborted();
-    log.at('warn', 'replacing a proxy of another protocol version', {
+    log.at('warn', 'replacing a proxy of another version', {
       pid: hello.pid,
       protocol: hello.protocol,
     });
@@ -469,14 +438,11 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
     return this.#wanted.needsProxy;
   }
 
-  /** A replacement interrupts traffic, so an older proxy stays until the node needs something that it lacks. */
+  /** A replacement interrupts traffic, so a proxy of 0.7.0 stays until the node needs something that it lacks. */
   #isUsable(): boolean {
-    const { hasOwnNames, hasNamedRoutes, hasRouteRules, hasPrivateRoutes } = this.#hello;
-    if (!this.#hello.hasDeclaredNames && this.#names.needsDeclaredNames()) return false;
-    if (!hasOwnNames && this.#names.needsOwnNames()) return false;
-    if (!hasRouteRules && this.#wanted?.needsRouteRules === true) return false;
-    if (!hasPrivateRoutes && this.#wanted?.needsPrivateRoutes === true) return false;
-    return hasNamedRoutes || this.#wanted?.needsNamedRoutes !== true;
+    const { hasDeclaredNames, hasPrivateRoutes } = this.#hello;
+    if (!hasDeclaredNames && this.#names.needsDeclaredNames()) return false;
+    return hasPrivateRoutes || this.#wanted?.needsPrivateRoutes !== true;
   }
 
   #sendWanted(): void {
@@ -515,4 +481,9 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       if (waiter.sequence <= sequence) waiter.resolve(acknowledge);
     }
   }
+}
+
+/** False for a proxy that is replaced at once. One that is older than 0.7.0 may have the same protocol, but lacks `hasRouteRules`. */
+function isSupported({ protocol, hasRouteRules }: ProxyHello): boolean {
+  return protocol === proxyProtocol && hasRouteRules;
 }

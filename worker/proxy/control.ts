@@ -26,6 +26,7 @@ import type { NameTable } from './name-table.ts';
 import type { Proxy } from './proxy.ts';
 import type { EndpointsFile } from './endpoints-file.ts';
 import { maxProxyDrains } from './limits.ts';
+import { forLastRelease } from '../../common/pure/last-release.ts';
 
 export interface ControlDependencies {
   readonly proxy: Proxy;
@@ -126,15 +127,13 @@ export class ProxyControl implements AsyncDisposable {
     const endpointsVersion = proxy.status().version;
     return newProxyHello({
       protocol: proxyProtocol,
-      hasNamedRoutes: true,
+      ...forLastRelease.proxyHello,
       hasRouteRules: true,
       hasPrivateRoutes: true,
-      hasOwnNames: true,
       hasDeclaredNames: true,
       pid,
       endpointsVersion,
       build,
-      tellsDrained: true,
     });
   }
 

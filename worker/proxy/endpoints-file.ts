@@ -14,18 +14,14 @@ import {
   type ProxyRoute,
 } from '../../proto/gen/node.ts';
 import { hasSameGuards } from '../dataplane/http/same-guards.ts';
-import { hasRules } from '../dataplane/http/proxy-routes.ts';
 
 /**
  * The endpoints file starts with "SHPE" and the format version (32 bits each, little endian),
  * followed by the payload's CRC-32 and the payload.
  */
 const magic = 0x45504853;
-const formatVersion = 1;
-/** The version of a file with a guarded route. An older proxy cannot read it, and so never serves that route without its guards. */
-const guardedVersion = 2;
-/** The same for a file with a route that has rules. */
-const ruledVersion = 3;
+/** Stored files of the versions 1 and 2 have the same layout. */
+const formatVersion = 3;
 const headerBytes = 12;
 
 /**
@@ -97,16 +93,11 @@ function lacksGuards(old: ProxyEndpoints | undefined, current: ProxyEndpoints): 
   });
 }
 
-function versionFor(routes: readonly ProxyRoute[]): number {
-  if (routes.some(hasRules)) return ruledVersion;
-  return routes.some(({ guards }) => guards !== undefined) ? guardedVersion : formatVersion;
-}
-
 function encode(endpoints: ProxyEndpoints): Uint8Array {
   const payload = encodeProxyEndpoints(endpoints);
   const header = new DataView(new ArrayBuffer(headerBytes));
   header.setUint32(0, magic, true);
-  header.setUint32(4, versionFor(endpoints.http?.routes ?? []), true);
+  header.setUint32(4, formatVersion, true);
   header.setUint32(8, crc32(payload), true);
   return concatBytes([new Uint8Array(header.buffer), payload]);
 }
@@ -117,7 +108,7 @@ function decode(bytes: Uint8Array): ProxyEndpoints | undefined {
   const payload = bytes.subarray(headerBytes);
   const isWhole =
     header.getUint32(0, true) === magic &&
-    [formatVersion, guardedVersion, ruledVersion].includes(header.getUint32(4, true)) &&
+    [1, 2, formatVersion].includes(header.getUint32(4, true)) &&
     header.getUint32(8, true) === crc32(payload);
   return isWhole ? decodeProxyEndpoints(payload) : undefined;
 }

@@ -6,7 +6,7 @@ import {
   type Topology,
 } from '../../proto/gen/dispatcher.ts';
 import { newProxyNames, type ProxyNames } from '../../proto/gen/node.ts';
-import { hasContestedName, onlyDeclaredNames } from '../dataplane/own-names.ts';
+import { hasContestedName } from '../dataplane/own-names.ts';
 import { checkFrameLength } from './frames.ts';
 
 /** Size of the endpoint sets after which an update of DNS records continues in another frame. */
@@ -36,20 +36,14 @@ export class NamesFeed {
     return this.#localNetworks.values().some((ids) => !ids.isDisjointFrom(this.#namedNetworks));
   }
 
-  /** True when a proxy without `hasOwnNames` could lead a task of this node to another stack. */
-  needsOwnNames(): boolean {
-    const sets = Array.from(this.#sets.values(), ({ set }) => set);
-    return hasContestedName(sets, this.#nodeId ?? '');
-  }
-
-  /** The same for a proxy without `hasDeclaredNames`, which also ignores the links of this node's tasks. */
+  /** True when a proxy without `hasDeclaredNames` could lead a task of this node to another stack, or would ignore its links. */
   needsDeclaredNames(): boolean {
     const sets = Array.from(this.#sets.values(), ({ set }) => set);
     const local = sets
       .flatMap(({ members }) => members)
       .filter((one) => one.nodeId === this.#nodeId);
     if (local.some(({ links }) => links.size > 0)) return true;
-    return hasContestedName(sets, this.#nodeId ?? '', onlyDeclaredNames);
+    return hasContestedName(sets, this.#nodeId ?? '');
   }
 
   /** True when a proxy has confirmed the newest update. */

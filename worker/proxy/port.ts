@@ -21,8 +21,6 @@ export interface ProxyStatus {
   readonly failures: readonly PortFailure[];
   /** Present once the proxy has received the certificates and users of the routes. */
   readonly hasCertificates?: true;
-  /** Present while the proxy of an older release runs, which a route with rules would replace. */
-  readonly lacksRules?: true;
   /** Why no proxy runs although one is needed. */
   readonly error?: string;
 }

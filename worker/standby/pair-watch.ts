@@ -10,8 +10,6 @@ import type { Action, RequestKind } from './plan/situation.ts';
 
 const requestMs = 5_000;
 const retryMs = 500;
-/** The pause after a manager of an older release has refused the watch. */
-const olderManagerMs = 10_000;
 
 const changes: Readonly<Record<RequestKind, PairChange>> = {
   behind: PairChange.pairBehind,
@@ -61,13 +59,11 @@ export class PairWatch {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#parts;
     for (;;) {
-      let pauseMs = retryMs;
       const error = await errorOf(this.#follow(signal));
-      if (error?.code === 'notImplemented') pauseMs = olderManagerMs;
       if (error !== undefined && this.#watch !== undefined)
         log.at('debug', 'the watch of standbys ended', { error });
       this.#watch = undefined;
-      await clock.sleep(pauseMs, signal);
+      await clock.sleep(retryMs, signal);
     }
   }
 

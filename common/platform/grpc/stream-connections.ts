@@ -57,7 +57,7 @@ export class StreamEndpoint {
 /**
  * Connects to a manager's stream endpoint.
  * @param address host:port
- * @throws ShoalError `unavailable`; `notImplemented` if the manager is of an older release
+ * @throws ShoalError `unavailable`
  */
 export async function connectForStream(
   address: string,
@@ -70,8 +70,7 @@ export async function connectForStream(
     host: address.slice(0, colon).replace(/^\[|\]$/g, ''),
     port: Number(address.slice(colon + 1)),
     servername: streamServername,
-    // An older manager serves only gRPC, and shows that by choosing `h2`.
-    ALPNProtocols: [protocol, 'h2'],
+    ALPNProtocols: [protocol],
   });
   const connection = new SocketConnection(socket);
   const giveUp = (): void => void socket.destroy(new Error('timed out'));
@@ -89,9 +88,7 @@ export async function connectForStream(
     for (const stop of timers) stop();
   }
   socket.setNoDelay(true);
-  if (socket.alpnProtocol === protocol) return connection;
-  connection.close();
-  throw new ShoalError('notImplemented', 'the manager on the way is of an older release');
+  return connection;
 }
 
 /** Reads and writes in batches, because passing on each TLS record costs more than decrypting it. */

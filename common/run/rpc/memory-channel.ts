@@ -154,7 +154,7 @@ export class MemoryRpcChannel implements RpcChannel {
     const { streams, peer, group } = this.#connection;
     if (!this.#isConnected) throw connectionLost();
     if (streams === undefined)
-      throw new ShoalError('notImplemented', 'the manager on the way is of an older release');
+      throw new ShoalError('notImplemented', 'the server takes no streams');
     const [client, server] = memoryConnection(group.signal);
     void streams(server, peer);
     return await Promise.resolve(client);

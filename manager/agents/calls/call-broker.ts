@@ -157,16 +157,10 @@ export class CallBroker implements NodeCallsServer {
   async #route(nodeId: NodeId, call: NodeCall, signal: AbortSignal): Promise<CallResult> {
     const manager = this.otherManagerOf(nodeId);
     if (manager === undefined) return await this.#deliver(nodeId, call, signal);
-    try {
-      const request = newForwardCallRequest({ nodeId, call });
-      // The other manager ends a call to a silent node.
-      const deadlineMs = call.deadlineMs * (call.deadlineMs >= extensibleMs ? maxStretch : 1);
-      return await nodeCallsClient(manager).forwardCall(request, { signal, deadlineMs });
-    } catch (cause) {
-      if (!isShoalError(cause, 'notImplemented')) throw cause;
-      const message = 'its session is with a manager of an older release';
-      throw new ShoalError('notImplemented', message, { cause });
-    }
+    const request = newForwardCallRequest({ nodeId, call });
+    // The other manager ends a call to a silent node.
+    const deadlineMs = call.deadlineMs * (call.deadlineMs >= extensibleMs ? maxStretch : 1);
+    return await nodeCallsClient(manager).forwardCall(request, { signal, deadlineMs });
   }
 
   async #deliver(nodeId: NodeId, unnamed: NodeCall, signal: AbortSignal): Promise<CallResult> {

@@ -6,7 +6,6 @@ import type {
   StreamOpener,
   StreamTarget,
 } from '../../../common/ports/streams.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -156,10 +155,8 @@ export class StreamBroker implements StreamOpener {
   async #connect(request: StreamRequest, signal: AbortSignal): Promise<NodeConnection> {
     const { view, calls, clock } = this.#parts;
     const nodeId: NodeId = asId(request.nodeId);
-    const row = view().node(nodeId);
-    if (row === undefined) throw new ShoalError('unavailable', 'the node is not in the cluster');
-    if (row.status.description?.capabilities.includes(Capability.streams) === false)
-      throw new ShoalError('notImplemented', 'the node runs an older release of Shoal');
+    if (view().node(nodeId) === undefined)
+      throw new ShoalError('unavailable', 'the node is not in the cluster');
     const manager = calls.otherManagerOf(nodeId);
     if (manager !== undefined && request.isForwarded === true)
       throw cutOff('the node has moved to another manager');

@@ -1,4 +1,3 @@
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { belowFloor } from '../../../common/pure/feature-levels.ts';
 import { isBelowFloor } from '../../store/levels.ts';
@@ -56,6 +55,7 @@ import { Sessions, streamInSession, type NodeSession } from './sessions.ts';
 import { StatusWriter } from './status-writer.ts';
 import { machineError } from '../../../common/pure/machine-verdict.ts';
 import { MachineGate } from './machine-gate.ts';
+import { forLastRelease } from '../../../common/pure/last-release.ts';
 
 /** Version of the worker protocol that this build serves. */
 const protocol = 1;
@@ -210,7 +210,7 @@ export class Dispatcher implements DispatcherServer {
         yield this.#sessionMessage(session);
         await feed.wait(signal);
         this.#detector.endIfExpired(session);
-        // An admin may have chosen another machine, or the cluster level may now record this one.
+        // An admin may have chosen another machine.
         if (!signal.aborted) await this.machines.admit(request.machine, { ...call, signal });
         // A `down` status for an earlier session may commit late. Restore `ready` while this session lives.
         if (!signal.aborted) {
@@ -271,14 +271,7 @@ export class Dispatcher implements DispatcherServer {
       // The node gets no message to acknowledge, so report its progress to the peers' drain barriers here.
       if (progress.revision > progress.version) this.#exchange.publish(session.nodeId);
     };
-    const stream = {
-      view,
-      feed,
-      told,
-      clock: this.#parts.clock,
-      nodeId: session.nodeId,
-      readsNetworks: session.readsNetworks,
-    };
+    const stream = { view, feed, told, clock: this.#parts.clock, nodeId: session.nodeId };
     yield* streamInSession(session, feed, call, (signal) => streamEndpoints(stream, signal));
   }
 
@@ -399,8 +392,7 @@ export class Dispatcher implements DispatcherServer {
   }
 
   #open(nodeId: NodeId, hello: SessionRequest): NodeSession {
-    const readsNetworks = hello.description?.capabilities.includes(Capability.networks) === true;
-    const session = this.#sessions.open(nodeId, readsNetworks);
+    const session = this.#sessions.open(nodeId);
     session.periodMs = this.#detector.heartbeatPeriodMs;
     this.#detector.recordLocal(session, session.heartbeat);
     this.#parts.acks.forget(nodeId);
@@ -425,7 +417,7 @@ export class Dispatcher implements DispatcherServer {
       clusterIncarnation: this.#clusterIncarnation,
       heartbeatPeriodMs: this.#detector.heartbeatPeriodMs,
       suspected: isSuspected,
-      servesPulse: true,
+      ...forLastRelease.sessionMessage,
       ...sessionState(this.#view, row),
     });
   }

@@ -68,7 +68,6 @@ function keyOf({ table, key, before, after }: StoreEvent): string | undefined {
 
 function isSameCluster(before: ClusterRow | undefined, after: ClusterRow | undefined): boolean {
   return (
-    before?.lifecycle.level === after?.lifecycle.level &&
     before?.lifecycle.mesh?.round === after?.lifecycle.mesh?.round &&
     JSON.stringify(before?.spec.floatingAddresses) ===
       JSON.stringify(after?.spec.floatingAddresses) &&

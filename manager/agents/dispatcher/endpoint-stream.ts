@@ -1,4 +1,4 @@
-import { asId, type NodeId } from '../../../common/pure/ids.ts';
+import { type NodeId } from '../../../common/pure/ids.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import {
   newEndpointSet,
@@ -14,10 +14,9 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { StoreView } from '../../store/view.ts';
 import { joinKey, reservedKey, topologyKey } from './endpoint-feed.ts';
 import { endpointMessages } from './endpoint-messages.ts';
-import { endpointSetOf } from './endpoint-set.ts';
 import type { Feed } from './feed.ts';
 import { overlaySetIds, overlaySetOf } from './overlay-set.ts';
-import { topologyFor } from './topology.ts';
+import { topologyOf } from './topology.ts';
 import { declaredNames, reservedNames } from '../../releases/reserved-names.ts';
 import { reservedRoutes } from '../../releases/reserved-routes.ts';
 
@@ -31,8 +30,6 @@ export interface EndpointStream {
   readonly view: () => StoreView;
   /** Changed endpoint sets and topology. It must be subscribed before the stream is first read. */
   readonly feed: Feed<string>;
-  /** False for a node without the `networks` capability: it gets the sets of published ports only, without members and topology. */
-  readonly readsNetworks: boolean;
   /** Called with the stream's progress before the messages of that version are sent. */
   readonly told: (progress: EndpointProgress) => void;
 }
@@ -62,11 +59,7 @@ export async function* streamEndpoints(
   const known = new Set<string>();
   feed.take();
   let version = view().revision;
-  const ids = stream.readsNetworks
-    ? overlaySetIds(view())
-    : view()
-        .servicesWithPorts()
-        .map(({ id }) => id);
+  const ids = overlaySetIds(view());
   const all = { ...updateOf(stream, [topologyKey, reservedKey, ...ids], known), complete: true };
   told({ version, revision: version });
   yield* endpointMessages(all, { appliesTo: 0, version });
@@ -94,25 +87,22 @@ export async function* streamEndpoints(
  * of the endpoint sets that the node has.
  */
 function updateOf(
-  { view, nodeId, readsNetworks }: EndpointStream,
+  { view }: EndpointStream,
   keys: readonly string[],
   known: Set<string>,
 ): NetworkUpdate {
   const put: EndpointSet[] = [];
   const remove: string[] = [];
-  const sets = new Map(
-    readsNetworks && keys.includes(reservedKey) ? reservedSets(view(), known) : [],
-  );
+  const sets = new Map(keys.includes(reservedKey) ? reservedSets(view(), known) : []);
   for (const id of keys.filter((key) => key !== topologyKey && key !== reservedKey))
-    sets.set(id, readsNetworks ? overlaySetOf(view(), id) : publishedSetOf(view(), id));
+    sets.set(id, overlaySetOf(view(), id));
   for (const [id, set] of sets) {
     if (set !== undefined) {
       known.add(id);
       put.push(set);
     } else if (known.delete(id)) remove.push(id);
   }
-  const topology =
-    readsNetworks && keys.includes(topologyKey) ? topologyFor(view(), nodeId) : undefined;
+  const topology = keys.includes(topologyKey) ? topologyOf(view()) : undefined;
   return newNetworkUpdate({ topology, put, remove });
 }
 
@@ -139,10 +129,4 @@ function* reservedSets(
       yield [id, newEndpointSet(set)];
     }
   }
-}
-
-/** A node without the `networks` capability serves no HTTP routes either. */
-function publishedSetOf(view: StoreView, id: string): EndpointSet | undefined {
-  const set = endpointSetOf(view, asId<'service'>(id), view.revision);
-  return set?.ports.length === 0 ? undefined : set;
 }

@@ -1,4 +1,3 @@
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { belowFloor } from '../../../common/pure/feature-levels.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
@@ -258,7 +257,6 @@ function traitsOf(row: NodeRow | undefined): NodeTraits {
   return {
     isManager: row?.lifecycle.role === NodeRole.manager,
     isLagging: impairmentOf(row) === Impairment.daemonSlow,
-    reportsProbes: row?.status.description?.capabilities.includes(Capability.probeReports) === true,
   };
 }
 

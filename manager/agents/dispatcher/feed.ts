@@ -69,7 +69,7 @@ export class Feed<Key> {
  */
 export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
   const feed: Feed<TaskId> = new Feed((event) => {
-    // A new level or a first release also gives the slots their identity.
+    // A first release also gives the slots their identity.
     if (changesInPlace(event, nodeId)) {
       for (const task of view().tasksOfNode(nodeId))
         if (keepsSlots(view(), task.revision.spec)) feed.add(task.id);

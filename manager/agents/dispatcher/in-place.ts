@@ -78,12 +78,8 @@ export function tasksWithNewStop(
 /** True for an event that changes `inPlaceOf` for tasks that the node already has. */
 export function changesInPlace({ table, key, before, after }: StoreEvent, nodeId: NodeId): boolean {
   if (before === undefined || after === undefined) return false;
-  if (table === Table.clusters) return before.lifecycle.level !== after.lifecycle.level;
   if (table === Table.stacks)
     return before.releases.history.length === 0 && after.releases.history.length > 0;
   if (table !== Table.nodes || key !== nodeId) return false;
-  return (
-    [asksForReboot, asksToPrepare].some((asks) => asks(before.spec) !== asks(after.spec)) ||
-    before.status.description?.levelMax !== after.status.description?.levelMax
-  );
+  return [asksForReboot, asksToPrepare].some((asks) => asks(before.spec) !== asks(after.spec));
 }

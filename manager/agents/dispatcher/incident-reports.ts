@@ -20,7 +20,6 @@ import { storedNumber } from '../../reports/timeline/incident-bounds.ts';
 import { nodeNameOf, taskName } from '../../reports/timeline/names.ts';
 import { stackOf } from '../../specs/stack.ts';
 import { slotTasks } from '../../specs/succession.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { createOp, homeOf, putOp } from '../../store/ops.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { incidentKeys } from '../../store/tables/incidents.ts';
@@ -48,7 +47,6 @@ export function incidentOps(
   reports: readonly TaskReport[],
   receivedAtMs: number,
 ): readonly Op[] {
-  if (!hasFeature(view, 'incidents')) return [];
   const draft: Draft = new Map();
   for (const report of reports) {
     const task = view.task(asId<'task'>(report.taskId));

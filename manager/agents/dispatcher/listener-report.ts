@@ -5,7 +5,6 @@ import {
   type NodeStatus,
 } from '../../../proto/gen/objects.ts';
 import { hostListeners } from '../../specs/host-sharing.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { compareText } from '../../store/order.ts';
 import type { StoreView } from '../../store/view.ts';
 
@@ -15,8 +14,7 @@ export function storedListeners(
   status: NodeStatus,
   report: HostListeners | undefined,
 ): HostListeners | undefined {
-  if (report === undefined || !hasFeature(view, 'hostListeners'))
-    return status.description?.listeners;
+  if (report === undefined) return status.description?.listeners;
   const ports = hostListeners(view, { status }, report.ports)
     .toSorted(
       (left, right) =>

@@ -84,7 +84,7 @@ export class LivenessExchange {
     const { clock, detector, endpointsRevision, sessions } = this.#parts;
     const session = sessions.get(nodeId);
     const periodMs = detector.heartbeatPeriodMs;
-    // A leader of the first release suspects a node whose period is 0. A node is not suspect if this
+    // The leader suspects a node whose period is 0. A node is not suspect if this
     // manager ended the session for lack of a leader.
     if (session === undefined)
       return newObservedNode({ nodeId, periodMs: sessions.isSuspended ? periodMs : 0 });

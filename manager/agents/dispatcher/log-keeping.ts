@@ -4,14 +4,13 @@ import { logRetention } from '../../../common/pure/log-retention.ts';
 import type { LogKeeping } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StoreEvent } from '../../store/events.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 
 /** The service's newest labels apply to its earlier tasks too. The output of a one-off belongs to its client, and is not kept. */
 export function logKeepingOf(view: StoreView, task: TaskRow): LogKeeping | undefined {
   const { serviceId, revision, createdAtMs } = task;
-  if (!hasFeature(view, 'keptLogs') || revision.spec.oneOff !== undefined) return undefined;
+  if (revision.spec.oneOff !== undefined) return undefined;
   const { spec, version } = view.service(serviceId)?.current ?? revision;
   const releasedAtMs = Math.min(revision.writtenAtMs, createdAtMs);
   return { ...logRetention(spec.behaviours), boundsVersion: version, createdAtMs, releasedAtMs };
@@ -23,8 +22,6 @@ export function tasksWithNewKeeping(
   { table, before, after }: StoreEvent,
   nodeId: NodeId,
 ): readonly TaskRow[] {
-  if (table === Table.clusters && before?.lifecycle.level !== after?.lifecycle.level)
-    return view.tasksOfNode(nodeId);
   if (table !== Table.services || before === undefined || after === undefined) return [];
   const [was, is] = [before.current.spec.behaviours, after.current.spec.behaviours];
   if (Object.values(LogLabel).every((name) => was.get(name) === is.get(name))) return [];

@@ -5,7 +5,6 @@ import type { NodeId } from '../../../common/pure/ids.ts';
 import { machineError, olderMachineId } from '../../../common/pure/machine-verdict.ts';
 import { newMachine, type Machine } from '../../../proto/gen/objects.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { LivenessPort } from '../observed/port.ts';
 import { judgeMachine, mayActAs } from './machine-rules.ts';
@@ -39,7 +38,7 @@ export class MachineGate {
   async admit(claim: Machine | undefined, { peer, signal }: ServerCall): Promise<void> {
     const { proposer, writer, hasSession } = this.#parts;
     const node = proposer.view.node(peer.nodeId);
-    if (node === undefined || !hasFeature(proposer.view, 'nodeMachines')) return;
+    if (node === undefined) return;
     const machine = checked(claim, peer.host ?? node.status.address);
     const { refusal, next } = judgeMachine(node, machine, {
       hasSession: hasSession(node.id),

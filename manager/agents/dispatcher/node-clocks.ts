@@ -12,7 +12,7 @@ export class NodeClocks {
     this.#clock = clock;
   }
 
-  /** @param wallMs 0 from a node of an older release */
+  /** @param wallMs 0 if a peer manager has no reading */
   record(nodeId: string, wallMs: number, periodMs: number): void {
     if (wallMs === 0) return;
     const nowMs = this.#clock.nowMs();

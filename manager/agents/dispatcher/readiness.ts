@@ -16,7 +16,6 @@ import { isDeployed } from '../../specs/deployed.ts';
 import { obstacleCauses, publishedTargets, servedTargets } from '../../specs/readiness.ts';
 import { isSameVersion, routePorts } from '../../specs/same-container.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -53,7 +52,7 @@ export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChec
     watchedPorts: asPorts(publishedTargets(front)),
     findsCheckProgram: true,
     awaitsListener: returnOf(view, task.revision) !== undefined,
-    checksWhenListening: hasFeature(view, 'earlyChecks') && ownsNetwork(view, spec),
+    checksWhenListening: ownsNetwork(view, spec),
     probe,
     moreProbes,
     isProven,
@@ -92,16 +91,14 @@ function inheritedPorts(task: TaskRow, ran: readonly TaskRow[]): readonly number
   return old === undefined ? [] : servedTargets(old, spec);
 }
 
-/** Bounds what a node has reported, or drops it if the cluster's level lacks it. */
+/** Bounds what a node has reported. */
 export function storedReadiness(
-  view: StoreView,
   task: TaskRow,
   reported: TaskReadiness | undefined,
 ): TaskReadiness | undefined {
   // A later run of the container must not hide that this one may have had clients.
   const hasListened = Boolean(task.readiness?.hasListened) || Boolean(reported?.hasListened);
-  if (reported === undefined || !hasFeature(view, 'readiness'))
-    return hasListened ? newTaskReadiness({ hasListened }) : undefined;
+  if (reported === undefined) return hasListened ? newTaskReadiness({ hasListened }) : undefined;
   const { obstacle, detail, isLasting } = reported;
   const open = new Set(reported.openPorts.map(({ port }) => port));
   const isKnown = obstacleCauses.has(obstacle);
@@ -109,7 +106,7 @@ export function storedReadiness(
     route: routesOf(task.revision.spec).find(({ name }) => name === reported.route)?.name ?? '',
     hasListened,
     stopFault: reported.stopFault.slice(0, limits.taskTextLength),
-    ...(hasFeature(view, 'earlyChecks') && { earlyCheck: reported.earlyCheck }),
+    earlyCheck: reported.earlyCheck,
     ...(isKnown && { obstacle, detail: detail.slice(0, limits.taskTextLength), isLasting }),
     openPorts: asPorts(publishedTargets(task.revision.spec).filter((port) => open.has(port))),
   });

@@ -12,8 +12,6 @@ import { nodeFeed, type Feed } from './feed.ts';
 export interface NodeSession {
   readonly id: string;
   readonly nodeId: NodeId;
-  /** True if the node has the `networks` capability. */
-  readonly readsNetworks: boolean;
   /** The pending changes of the session's open streams, one feed per stream. */
   readonly feeds: Set<Feed<unknown>>;
   /** The member of `feeds` that belongs to the `Session` stream. */
@@ -102,13 +100,12 @@ export class Sessions {
   }
 
   /** Opens a session for the node and ends its previous one. */
-  open(nodeId: NodeId, readsNetworks: boolean): NodeSession {
+  open(nodeId: NodeId): NodeSession {
     this.end(nodeId, 'a newer session of this node took over');
     const stateFeed = nodeFeed(nodeId);
     const session = {
       id: this.#parts.newSessionId(),
       nodeId,
-      readsNetworks,
       feeds: new Set<Feed<unknown>>([stateFeed]),
       stateFeed,
       taskFeeds: new Set<Feed<TaskId>>(),

@@ -1,22 +1,15 @@
 import type { StandbyReport } from '../../../proto/gen/objects.ts';
-import { hasFeature } from '../../store/levels.ts';
-import type { StoreView } from '../../store/view.ts';
 
 const textLengthMax = 400;
 const keptMax = 100;
 
 /** Prepares a node's report for the store. No pair is left out, because a missing one reads as a fault. */
-export function storedStandby(
-  view: StoreView,
-  report: StandbyReport | undefined,
-): StandbyReport | undefined {
-  if (report === undefined || !hasFeature(view, 'standbys')) return undefined;
+export function storedStandby(report: StandbyReport | undefined): StandbyReport | undefined {
+  if (report === undefined) return undefined;
   return {
     ...report,
     error: report.error.slice(0, textLengthMax),
-    kernelWithoutDrbd: hasFeature(view, 'standbyChecks')
-      ? report.kernelWithoutDrbd.slice(0, textLengthMax)
-      : '',
+    kernelWithoutDrbd: report.kernelWithoutDrbd.slice(0, textLengthMax),
     kept: report.kept.slice(0, keptMax),
     pairs: report.pairs.map((pair) => ({
       ...pair,

@@ -4,12 +4,10 @@ import { reportedMessage } from '../../../common/pure/health-note.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
-import { splitStatusMessage } from '../../../common/pure/older-texts.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import type { TaskReport } from '../../../proto/gen/dispatcher.ts';
 import {
   encodeNodeStatus,
-  Impairment,
   newNodeStatus,
   NodeState,
   TaskState,
@@ -19,7 +17,6 @@ import { homeOf, putOp } from '../../store/ops.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { exitTimesMax } from '../../../common/pure/restart-rules.ts';
 import { storedReadiness } from './readiness.ts';
 import { storedListeners } from './listener-report.ts';
@@ -66,9 +63,9 @@ export function planReports(
       continue;
     }
     if (report.status === undefined) continue;
-    const readiness = storedReadiness(view, task, report.readiness);
-    const status = { ...withCodes(view, report.status, report), readiness };
-    const value = bounded(withRestart(view, task, status), view);
+    const readiness = storedReadiness(task, report.readiness);
+    const status = { ...withCodes(report.status, report), readiness };
+    const value = bounded(withRestart(task, status), view);
     if (isNews(task, value)) {
       ops.push(putOp({ ...homeOf.taskStatus, key: task.id }, { kind: 'taskStatus', value }));
     }
@@ -76,11 +73,9 @@ export function planReports(
   return { ops, unknown };
 }
 
-/** Adds the fields that travel beside a status, if the cluster's level has them. */
-function withCodes(view: StoreView, status: TaskStatus, report: TaskReport): TaskStatus {
-  if (!hasFeature(view, 'statusCodes')) return { ...status, output: '', notice: '', errorCode: '' };
-  const { message, output, notice } =
-    report.texts ?? splitStatusMessage(status.message.slice(0, limits.taskTextLength));
+/** Adds the fields that travel beside a status. */
+function withCodes(status: TaskStatus, report: TaskReport): TaskStatus {
+  const { message, output, notice } = report.texts ?? { ...status, output: '', notice: '' };
   return { ...status, message, output, notice, errorCode: knownCode(report.errorCode) };
 }
 
@@ -96,11 +91,10 @@ function bounded(status: TaskStatus, view: StoreView): TaskStatus {
   };
 }
 
-/** Bounds the record of restarts in place, or drops it if the cluster's level lacks it, as after the restore of an old backup. */
-function withRestart(view: StoreView, task: TaskRow, status: TaskStatus): TaskStatus {
+/** Bounds the record of restarts in place. */
+function withRestart(task: TaskRow, status: TaskStatus): TaskStatus {
   const { restart } = status;
   if (restart === undefined) return status;
-  if (!hasFeature(view, 'restartsInPlace')) return { ...status, restart: undefined };
   // A power cut may have cost the node its record that the task was RUNNING.
   const isBehind = status.state === TaskState.starting && task.reportedState === TaskState.running;
   const error = restart.error.slice(0, limits.taskTextLength);
@@ -156,44 +150,18 @@ export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus):
   const description = seen.description
     ? {
         ...seen.description,
-        volumes: storedVolumes(view, seen.description) ?? before.description?.volumes,
+        volumes: seen.description.volumes ?? before.description?.volumes,
         listeners: storedListeners(view, before, seen.description.listeners),
-        standby: storedStandby(view, seen.description.standby),
-        memoryPressure: storedPressure(view, seen.description),
-        taskWarnings: hasFeature(view, 'taskWarnings') ? seen.description.taskWarnings : new Map(),
-        frozenContainers: hasFeature(view, 'frozenContainers')
-          ? seen.description.frozenContainers
-          : [],
-        deadTasks: hasFeature(view, 'deadTasks') ? seen.description.deadTasks : [],
-        resticVersion: hasFeature(view, 'resticVersions') ? seen.description.resticVersion : '',
-        ...(!hasFeature(view, 'dueReboots') && { replacedLibraries: [], rebootRequired: false }),
-        impairment: hasFeature(view, 'nodeHealth')
-          ? seen.description.impairment
-          : Impairment.unimpaired,
+        standby: storedStandby(seen.description.standby),
       }
     : before.description;
   const isGivenUp = before.state === NodeState.nodeDown && !before.mayReturn;
   const isLost = isGivenUp && description?.engineAvailable === false;
   const state = isLost ? before.state : seen.state;
-  const mayReturn = seen.mayReturn === true && hasFeature(view, 'nodeHealth');
+  const mayReturn = seen.mayReturn === true;
   const value = newNodeStatus({ ...before, state, message: seen.message, description, mayReturn });
   if (equalBytes(encodeNodeStatus(before), encodeNodeStatus(value))) return undefined;
   return putOp({ ...homeOf.nodeStatus, key: nodeId }, { kind: 'nodeStatus', value });
-}
-
-/** Leaves out what an older manager would not store. */
-function storedPressure(
-  view: StoreView,
-  { memoryPressure }: NodeDescription,
-): NodeDescription['memoryPressure'] {
-  if (memoryPressure === undefined || !hasFeature(view, 'memoryPressure')) return undefined;
-  if (hasFeature(view, 'hostMemoryCause')) return memoryPressure;
-  return { ...memoryPressure, outsideTasks: false, outsideProcess: '' };
-}
-
-function storedVolumes(view: StoreView, { volumes }: NodeDescription): NodeDescription['volumes'] {
-  if (volumes === undefined || hasFeature(view, 'seenDatabases')) return volumes;
-  return { ...volumes, databases: [], databasesSetAside: [], checkpoints: [] };
 }
 
 function openPortsOf({ readiness }: Pick<TaskRow, 'readiness'>): string | undefined {

@@ -1,4 +1,3 @@
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { hasCredentials, loginRegistryOf } from '../../../common/pure/registry-auth.ts';
 import { Table, TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskSpec } from '../../../proto/gen/specs.ts';
@@ -13,12 +12,11 @@ export function registryNeededBy(task: TaskRow): string | undefined {
   return loginRegistryOf(container.image);
 }
 
-/** Adds the cluster's login to the spec that a node receives. A node of an older release gets none, because it might write it to disk. */
+/** Adds the cluster's login to the spec that a node receives. */
 export function withLogin(view: StoreView, task: TaskRow, spec: TaskSpec): TaskSpec {
   const registry = registryNeededBy(task);
   if (registry === undefined || spec.container === undefined) return spec;
   const [login] = view.named(Table.registryLogins, registry);
-  const capabilities = view.node(task.nodeId)?.status.description?.capabilities ?? [];
-  if (login === undefined || !capabilities.includes(Capability.images)) return spec;
+  if (login === undefined) return spec;
   return { ...spec, container: { ...spec.container, registryAuth: login.spec.auth } };
 }

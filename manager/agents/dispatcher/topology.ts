@@ -1,6 +1,5 @@
 import { equalBytes } from '../../../common/pure/bytes.ts';
 import { isWireGuardKey } from '../../../common/pure/data-plane.ts';
-import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { firstAddress, formatCidr, parseCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { newPeer, newTopology } from '../../../proto/gen/dispatcher.ts';
 import type { Peer, Topology } from '../../../proto/gen/dispatcher.ts';
@@ -10,16 +9,16 @@ import {
   NodeAvailability,
   type RouteSettings,
 } from '../../../proto/gen/specs.ts';
-import { dataPathPortOf, knowsMesh, meshOf, sendsEncrypted } from '../../specs/mesh.ts';
+import { dataPathPortOf, meshOf } from '../../specs/mesh.ts';
 import { floatingGroups } from '../../specs/floating.ts';
 import { routeSettingsOf } from '../../specs/routes.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNetworkOf } from './assignment.ts';
 import { provesPaths } from '../../specs/paths.ts';
 import { deployTokens, hostAddresses } from '../../specs/host-sharing.ts';
 import { Table } from '../../../proto/gen/objects.ts';
+import { forLastRelease } from '../../../common/pure/last-release.ts';
 
 /** Addresses of a node, besides its data path address, that are sent to the other nodes. */
 const maxPeerAddresses = 8;
@@ -33,13 +32,12 @@ export function topologyOf(view: StoreView): Topology {
       .networks()
       .filter(({ allocation }) => allocation?.subnet)
       .map(nodeNetworkOf),
-    peers: nodes.flatMap((node) => peerOf(node, hasFeature(view, 'provenPaths')) ?? []),
+    peers: nodes.flatMap((node) => peerOf(node) ?? []),
     dataPathPort: dataPathPortOf(view),
     routes: nodeRouteSettings(routeSettingsOf(view)),
     drainedNodes: nodes.filter(isDrained).map(({ id }) => id),
     floating: floatingGroups(view),
-    hostNames: hasFeature(view, 'hostNames'),
-    storesListeners: hasFeature(view, 'hostListeners'),
+    ...forLastRelease.topology,
     tokenStacks: [...new Set(deployTokens(view).flatMap(({ stacks }) => stacks))],
     logPurges: view
       .rows(Table.logPurges)
@@ -48,20 +46,6 @@ export function topologyOf(view: StoreView): Topology {
     meshRound: meshOf(view).round,
     tunnelSubnet: tunnel ? formatCidr({ ...tunnel, address: firstAddress(tunnel) }) : '',
   });
-}
-
-/**
- * The topology that one node gets. While the cluster encrypts, a node of an older release has no peers and is nobody's peer.
- * A node uses only the backends of its peers, so none of its traffic leaves in clear.
- */
-export function topologyFor(view: StoreView, receiver: NodeId): Topology {
-  const topology = topologyOf(view);
-  if (!sendsEncrypted(view)) return topology;
-  const isInMesh = (id: string): boolean => knowsMesh(view.node(asId<'node'>(id)));
-  const peers = topology.peers.filter(
-    ({ nodeId }) => nodeId === receiver || (isInMesh(receiver) && isInMesh(nodeId)),
-  );
-  return { ...topology, peers };
 }
 
 /** True if both versions of the route settings are the same for the nodes. */
@@ -95,7 +79,6 @@ export function isSamePeer(before: NodeRow | undefined, after: NodeRow | undefin
   const is = after && peerOf(after);
   return (
     isDrained(before) === isDrained(after) &&
-    (is === undefined || knowsMesh(before) === knowsMesh(after)) &&
     was?.dataPathAddress === is?.dataPathAddress &&
     was?.tunnelAddress === is?.tunnelAddress &&
     was?.localIngressOnly === is?.localIngressOnly &&
@@ -109,7 +92,7 @@ function isDrained(node: NodeRow | undefined): boolean {
   return node?.spec.availability === NodeAvailability.drain;
 }
 
-export function peerOf(node: NodeRow, hasProofs = true): Peer | undefined {
+export function peerOf(node: NodeRow): Peer | undefined {
   const { id, tunnel, status } = node;
   const tunnelAddress = tunnel?.address.split('/')[0] ?? '';
   const { dataPathAddress = '', localIngressOnly = false } = status.description ?? {};
@@ -128,6 +111,6 @@ export function peerOf(node: NodeRow, hasProofs = true): Peer | undefined {
     localIngressOnly,
     wireguardKey,
     otherAddresses,
-    provesPaths: hasProofs && provesPaths(node),
+    provesPaths: provesPaths(node),
   });
 }

@@ -37,9 +37,8 @@ const reportsPerSecondMax = 10;
 const queuedMax = 4_096;
 /** Pause after a message to a peer manager, in which further reports gather. */
 const coalesceMs = 20;
-/** Delay before the stream from a peer is reopened, and the same for a peer of an older release. */
+/** Delay before the stream from a peer is reopened. */
 const retryMs = 1_000;
-const olderPeerMs = 10_000;
 const pruneEveryMs = 60_000;
 
 interface TrafficExchangeParts {
@@ -146,7 +145,6 @@ export class TrafficExchange implements TrafficServer {
   /** Follows the reports of a peer manager's sessions until `signal` aborts. */
   async follow(channel: RpcChannel, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      let delayMs = retryMs;
       try {
         await this.#receive(
           trafficClient(channel).watchTraffic(newWatchTrafficRequest(), { signal }),
@@ -154,9 +152,8 @@ export class TrafficExchange implements TrafficServer {
       } catch (error) {
         if (signal.aborted) return;
         if (!isShoalError(error)) throw error;
-        if (error.code === 'notImplemented') delayMs = olderPeerMs;
       }
-      await this.#parts.clock.sleep(delayMs, signal).catch(() => undefined);
+      await this.#parts.clock.sleep(retryMs, signal).catch(() => undefined);
     }
   }
 

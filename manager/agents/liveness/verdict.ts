@@ -11,8 +11,6 @@ const silentHeartbeats = 2;
 export interface NodeEvidence {
   readonly nodeId: NodeId;
   readonly isManager: boolean;
-  /** True if the node has the `probeReports` capability. Probes of other nodes are not judged. */
-  readonly reportsProbes: boolean;
   /** True if the node's daemon runs late. It may then miss answers, so it accuses no peer. */
   readonly isLagging?: boolean;
   /** The time of the last heartbeat. */
@@ -110,13 +108,11 @@ export function graceEndMs(node: Pick<NodeEvidence, 'heardAtMs' | 'periodMs'>): 
 
 function judgeAlone(node: NodeEvidence, witnesses: Witnesses, isAnswering: boolean): Verdict {
   if (node.isLeaving) return { rule: 'left', downAtMs: node.heardAtMs + limits.suspectGraceMs };
-  const byHeartbeats = { rule: 'heartbeats', downAtMs: graceEndMs(node) } as const;
-  if (!node.reportsProbes) return byHeartbeats;
   if (isAnswering) return { rule: 'answering', downAtMs: longGraceEndMs(node) };
-  const verdict =
+  const verdict: Verdict =
     node.rule === 'answering' || node.rule === 'unreachable'
       ? judgeUnconfirmed(node, witnesses)
-      : byHeartbeats;
+      : { rule: 'heartbeats', downAtMs: graceEndMs(node) };
   const downAtMs = unreachableAtMs(node, witnesses);
   const mayHurry = node.canBeAsked && node.periodMs === limits.heartbeatPeriodMs;
   return mayHurry && downAtMs <= verdict.downAtMs ? { rule: 'unreachable', downAtMs } : verdict;

@@ -214,7 +214,7 @@ export class LogReader implements LogSink {
     this.#fill();
     const { filter } = this.#options;
     if (filter === undefined) return messages;
-    // Nodes before 0.3.0 send all lines.
+    // The nodes send all lines of a followed log.
     return messages.filter((message) => message.kind !== 'line' || passesFilter(filter, message));
   }
 
@@ -347,10 +347,7 @@ export class LogReader implements LogSink {
   }
 
   #noteTimes({ times, count }: Probe, lines: readonly LogLine[]): void {
-    const filter = count > 0 ? this.#options.filter : undefined;
-    for (const line of lines)
-      if (line.timestamp !== times.at(-1) && (!filter || passesFilter(filter, line)))
-        times.push(line.timestamp);
+    for (const line of lines) if (line.timestamp !== times.at(-1)) times.push(line.timestamp);
     times.splice(0, times.length - count - 1);
   }
 

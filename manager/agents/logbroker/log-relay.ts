@@ -41,7 +41,6 @@ export class LogRelay implements LogSink {
   readonly #paused = new WeakSet<TaskRead>();
   readonly #released = new Wakeup();
   readonly #changed = new Wakeup();
-  #isPaced = false;
 
   constructor(parts: LogRelayParts) {
     this.#parts = parts;
@@ -73,8 +72,7 @@ export class LogRelay implements LogSink {
    * Starts, stops and resumes relayed log subscriptions.
    * @throws ShoalError `tooBusy` if it would exceed one reader's limit on concurrent reads.
    */
-  order({ orders, paced, resumed }: OrderLogsRequest): void {
-    this.#isPaced = paced;
+  order({ orders, resumed }: OrderLogsRequest): void {
     for (const readId of resumed) {
       const read = this.#reads.get(readId);
       if (read !== undefined) this.#paused.delete(read);
@@ -98,7 +96,7 @@ export class LogRelay implements LogSink {
     if (!read.hasTaken(sequence)) {
       if (lines.length > 0 && isFull()) return LogVerdict.later;
       this.#lines.push(newPublishLogsRequest({ readId, sequence, lines, end, error }));
-      if (this.#isPaced) this.#paused.add(read);
+      this.#paused.add(read);
       read.take(sequence, lines);
     }
     if (end) {

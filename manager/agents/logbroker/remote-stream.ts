@@ -19,6 +19,7 @@ import { managersClient, type ManagersClient } from '../../../proto/rpc/managers
 import type { LogSink } from './log-sink.ts';
 import { SubscriptionChanges } from './subscription-changes.ts';
 import { stopOrder, type TaskRead } from './task-read.ts';
+import { forLastRelease } from '../../../common/pure/last-release.ts';
 
 export interface RemoteStreamParts {
   /** Returns the RPC channel to the other manager; undefined if it has left the cluster. */
@@ -108,7 +109,12 @@ export class RemoteStream {
         ...stops.map((name) => newNodeLogOrder({ order: stopOrder(name) })),
         ...starts.flatMap((name) => this.#startOrder(name)),
       ];
-      const request = newOrderLogsRequest({ reader, orders, paced: true, resumed: [...resumed] });
+      const request = newOrderLogsRequest({
+        reader,
+        orders,
+        ...forLastRelease.orderLogsRequest,
+        resumed: [...resumed],
+      });
       if (orders.length + resumed.length > 0) await client.orderLogs(request, { signal });
       await this.#changes.wait(signal);
     }
@@ -145,7 +151,7 @@ export class RemoteStream {
     }
   }
 
-  /** Passes lines to the reader. An older manager ignores `paced`; its stream is not read while the task's buffer is full. */
+  /** Passes lines to the reader. The other manager's stream is not read while the task's buffer is full. */
   async #publish(request: PublishLogsRequest, signal: AbortSignal): Promise<void> {
     const { sink } = this.#parts;
     const question = newPublishLogsRequest();

@@ -9,7 +9,7 @@ export interface Heartbeat extends Pick<NodeEvidence, 'periodMs' | 'canBeAsked' 
 }
 
 /** The part of a node's evidence that comes from the store. */
-export type NodeTraits = Pick<NodeEvidence, 'isManager' | 'reportsProbes' | 'isLagging'>;
+export type NodeTraits = Pick<NodeEvidence, 'isManager' | 'isLagging'>;
 
 export interface ExpiredNode extends Pick<NodeVerdict, 'rule' | 'silentAtMs'> {
   readonly nodeId: NodeId;

@@ -67,6 +67,6 @@ async function calledOn(
     return (await callerReportsClient(node).reportCallers(request, options)).calledServiceIds;
   } catch (error) {
     if (!isShoalError(error) && !signal.aborted) throw error;
-    return isShoalError(error, 'notImplemented') ? [] : serviceIds;
+    return serviceIds;
   }
 }

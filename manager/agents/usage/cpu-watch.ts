@@ -81,7 +81,7 @@ export class CpuWatch {
     return { samples: [...earlier, sample], startUps };
   }
 
-  /** The CPU use of the tasks that are up, and the part of it that may be their start. All use on an older node counts. */
+  /** The CPU use of the tasks that are up, and the part of it that may be their start. */
   #split(
     id: ServiceId,
     reports: readonly (ServiceUsageReport | undefined)[],
@@ -100,12 +100,8 @@ export class CpuWatch {
         ageMs: wallMs - upSinceMs(task),
         percent: percents.get(task.id) ?? 0,
       }));
-    const older = reports.filter((one) => one?.taskCpu.length === 0).map(percentOf);
     return {
-      running: [...older, ...tasks.map(({ percent }) => percent)].reduce(
-        (sum, one) => sum + one,
-        0,
-      ),
+      running: tasks.reduce((sum, { percent }) => sum + percent, 0),
       starting: startUps.note(tasks, view.service(id)?.current.spec.scaling?.cpu ?? 0),
     };
   }

@@ -7,7 +7,7 @@ import type { ClusterSpec } from '../../../proto/gen/specs.ts';
 import type { IssuingState } from '../../ca/issuing.ts';
 import { rotateJoinToken } from '../../ca/join-token.ts';
 import type { NextRoot, NodeSigner } from '../../ca/port.ts';
-import { caWrite, requireRotatable, startRotation, type CaState } from '../../ca/rotation.ts';
+import { caWrite, startRotation, type CaState } from '../../ca/rotation.ts';
 import { newUnlockKey } from '../../ca/unlock-key.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';
@@ -48,7 +48,6 @@ export async function prepareRoot(
     spec.forceRotateDigits === cluster.spec.forceRotateDigits;
   const isForced = spec.forceRotate !== 0 && !isSameCount;
   if (!isForced && rotations.root === undefined) return undefined;
-  requireRotatable(view);
   const { rootCertificateDer: certificateDer, rootKeyPkcs8: privateKeyPkcs8 } = authority.keys;
   const root = await signer.nextRoot({
     current: { certificateDer, privateKeyPkcs8 },
@@ -89,7 +88,6 @@ export function withCaUpdate(
     // An earlier rotation completed while the new root was being signed.
     if (!equalBytes(signedByDer, keys.rootCertificateDer))
       throw new ShoalError('outOfSequence', 'update out of sequence');
-    requireRotatable(view);
     const start = {
       root,
       rootDigest: signer.sha256(root.certificateDer),

@@ -111,16 +111,10 @@ async function askInTurn(
     } catch (error) {
       signal.throwIfAborted();
       if (!isShoalError(error) || isVerdict(error)) throw error;
-      failure = issuer.clockFault ?? explained(error);
+      failure = issuer.clockFault ?? error;
     }
   }
   throw failure;
-}
-
-function explained(error: ShoalError): ShoalError {
-  if (error.code !== 'notImplemented') return error;
-  const message = 'the manager runs a version of Shoal that cannot do that: upgrade the managers';
-  return new ShoalError('unavailable', message, { cause: error });
 }
 
 async function ask(

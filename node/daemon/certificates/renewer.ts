@@ -40,7 +40,7 @@ export class Renewer implements CertificateRenewer {
   readonly #changed = new Wakeup();
   #state: Pick<
     RenewalState,
-    'policy' | 'policyChangedAtMs' | 'sessionLostAtMs' | 'last' | 'jitter'
+    'policy' | 'policyChangedAtMs' | 'sessionLostAtMs' | 'renewedAtMs' | 'jitter'
   >;
   #warning: string | undefined;
   #isDegraded = false;
@@ -53,7 +53,7 @@ export class Renewer implements CertificateRenewer {
       policy: undefined,
       policyChangedAtMs: 0,
       sessionLostAtMs: parts.clock.nowMs(),
-      last: undefined,
+      renewedAtMs: undefined,
       jitter: parts.random.unit(),
     };
   }
@@ -106,7 +106,6 @@ export class Renewer implements CertificateRenewer {
   async #attempt(action: Action, signal: AbortSignal): Promise<boolean> {
     const { identity, membershipChanged, clock, random } = this.#parts;
     const before = identity.current;
-    const validityMs = this.#state.policy?.validityMs;
     let renewed: Credentials | undefined;
     try {
       renewed = await this.#request(action, before, signal);
@@ -128,7 +127,7 @@ export class Renewer implements CertificateRenewer {
     this.#counters[action === 'renew' ? 'renewed' : 'reissued'](1);
     this.#state = {
       ...this.#state,
-      last: { atMs: clock.nowMs(), validityMs },
+      renewedAtMs: clock.nowMs(),
       jitter: random.unit(),
     };
     this.#clearProblem();

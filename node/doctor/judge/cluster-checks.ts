@@ -52,8 +52,6 @@ function nodeVerdicts(node: NodeObservation): Verdict[] {
   if (node.isUnreachableManager)
     return [fail('the manager does not answer the other managers', lookThere)];
   if (error === undefined) return [];
-  if (node.isOld)
-    return [warn('the node runs an older release, which cannot be checked', 'upgrade Shoal on it')];
   return [warn(`the node did not answer: ${error}`, lookThere)];
 }
 

@@ -14,7 +14,6 @@ import {
   eachNode,
   fail,
   localOnly,
-  olderRelease,
   onCluster,
   skip,
   warn,
@@ -90,8 +89,7 @@ function installText(program: string): string {
 }
 
 export function judgeConntrack(seen: Observation): Finding[] {
-  return eachNode(seen, ({ conntrack, tracesTraffic }) => {
-    if (!tracesTraffic) return [olderRelease];
+  return eachNode(seen, ({ conntrack }) => {
     // The kernel has no table until a rule needs one.
     if (conntrack === undefined) return [];
     const { entries, entriesMax } = conntrack;

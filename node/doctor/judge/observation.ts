@@ -20,8 +20,6 @@ export interface NodeInfo {
   readonly name: string;
   readonly isReady: boolean;
   readonly isDrained: boolean;
-  /** True if the node's release is too old to accept calls from managers. */
-  readonly isOld: boolean;
   readonly dataPathAddress: string;
   /** Why the node cannot run encrypted networks, or empty. */
   readonly encryptionError: string;
@@ -127,8 +125,6 @@ export function onCluster({ Status, Message, Fix }: Verdict): Finding {
 }
 
 export const noAnswer: Verdict = skip('the node did not answer');
-
-export const olderRelease: Verdict = skip('the node runs an older release', 'upgrade Shoal on it');
 
 /** Explains why the doctor checks only this node. */
 export function localOnly({ kind }: Scope): Verdict {

@@ -7,7 +7,6 @@ import {
   fail,
   localOnly,
   noAnswer,
-  olderRelease,
   on,
   onCluster,
   skip,
@@ -39,7 +38,6 @@ export function trafficObstacle({
 }: NodeObservation): Verdict | undefined {
   const facts = inspection.value?.facts;
   if (facts === undefined) return noAnswer;
-  if (!facts.tracesTraffic) return olderRelease;
   if (facts.engineError !== '') return skip('the engine does not answer');
   if (facts.overlayError === '' && dataPathAddress !== '') return undefined;
   return skip('the node cannot run overlay networks');

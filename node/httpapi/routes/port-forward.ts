@@ -77,9 +77,7 @@ class PortForward {
       const { signal } = this.#call.context;
       return await afterFirstByte(await this.#parts.control.cluster().openStream(target, signal));
     } catch (error) {
-      const tooOld = 'the node runs an older release of Shoal; upgrade it to forward ports';
-      const isOld = isShoalError(error, 'notImplemented');
-      throw aboutTask(isOld ? new ShoalError('notImplemented', tooOld) : error, container);
+      throw aboutTask(error, container);
     }
   }
 

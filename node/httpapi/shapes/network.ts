@@ -72,8 +72,12 @@ export function writeAttachedNetwork(network: ShownNetwork): JsonRecord {
   const { spec, allocation } = network;
   const ipamDriver = isOverlay(spec) ? { Name: 'default' } : {};
   const configs = omitNone(
-    // Swarm mode has `Range` here, and earlier releases have `IPRange`.
-    ipamConfigs(network).map((config) => ({ ...config, Range: config['IPRange'] })),
+    // Swarm mode calls the field `Range` here.
+    ipamConfigs(network).map(({ Subnet, IPRange, Gateway }) => ({
+      Subnet,
+      Range: IPRange,
+      Gateway,
+    })),
   );
   return {
     ...writeMeta(network.meta),

@@ -14,7 +14,6 @@ import { DaemonError } from '../../../cli/commands/context.ts';
 import { runPortForward } from '../../../cli/commands/task/port-forward.ts';
 import { listenOnLoopback } from '../../../cli/commands/task/platform/loopback-listener.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { FramedStream } from '../../../proto/streams/framed-stream.ts';
@@ -68,7 +67,6 @@ const cluster = {
     recordAccess: (_context, _service, line) => Promise.resolve(world.timeline.push(line)),
   },
   openStream: ({ request }, signal) => {
-    if (world.isNodeOld) return Promise.reject(new ShoalError('notImplemented', 'unknown stream'));
     const [near, far] = memoryConnection(never);
     const served = new FramedStream(far, clock, never);
     void world.handler
@@ -282,8 +280,6 @@ test('it says at the start why it cannot forward', async () => {
   await expect(forward(`${onLoopback}:${port}`)).rejects.toThrow(`port ${onLoopback} is in use`);
   await expect(forward(`:${onLoopback}`)).rejects.toThrow("only on the container's own loopback");
   await expect(forward(':4')).rejects.toThrow('db.1 on node two: nothing listens on port 4');
-  world.isNodeOld = true;
-  await expect(forward(`:${port}`)).rejects.toThrow('two: the node runs an older release');
   const old = { call: () => Promise.reject(new DaemonError(404, 'page not found')) };
   await expect(forward(`:${port}`, old)).rejects.toThrow('the manager runs an older release');
   world.role = 'operator';

@@ -15,7 +15,7 @@ import type { Leadership } from '../../../manager/consensus/port.ts';
 import type { Bootstrap } from '../../../manager/bootstrap/bootstrap.ts';
 import type { Manager } from '../../../manager/manager.ts';
 import { laterIncarnation } from '../../../manager/bootstrap/recovery.ts';
-import { newestLevel, oldestLevel } from '../../../manager/store/levels.ts';
+import { newestLevel } from '../../../manager/store/levels.ts';
 import { sweepNode } from '../../../node/daemon/sweep.ts';
 import { createApi } from '../../../node/httpapi/api.ts';
 import type { Handler } from '../../../node/httpapi/http.ts';
@@ -532,7 +532,6 @@ export class Daemon {
         ...description,
         ...this.#warnings?.describe(description),
         dataPathAddress: node.address,
-        levelMin: oldestLevel,
         levelMax: newestLevel,
         resticVersion: '0.12.1',
         rebootRequired: true,

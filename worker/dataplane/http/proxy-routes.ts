@@ -72,8 +72,3 @@ function routeOf(set: EndpointSet, route: HttpRoute, index: number): ProxyRoute 
     }),
   });
 }
-
-/** True for a route that only a proxy with `ProxyHello.hasRouteRules` may get. */
-export function hasRules({ rules, maintenance }: ProxyRoute): boolean {
-  return (rules ?? maintenance) !== undefined;
-}

@@ -97,7 +97,7 @@ export function someBackend(set: EndpointSet, matches: (backend: Backend) => boo
 
 /**
  * Lists the serving backends of a set, possibly with duplicates. Both fields are read because a
- * manager of the previous release sends endpoints without members.
+ * stored journal may have endpoints without members.
  */
 function backendsOf({ members, endpoints }: EndpointSet): Backend[] {
   return [

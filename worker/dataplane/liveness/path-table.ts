@@ -44,7 +44,7 @@ export class PathTable {
     return { provenNodes: [...this.#proven].toSorted(), faults: this.#faults() };
   }
 
-  /** Undefined while there is nothing to tell the managers, as below cluster level 4. */
+  /** Undefined while there is nothing to tell the managers. */
   get report(): PathReport | undefined {
     const faults = this.#faults().slice(0, reportedFaultsMax);
     const isEmpty = this.#peers.size === 0 || (!this.#isTested && faults.length === 0);

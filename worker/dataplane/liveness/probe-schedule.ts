@@ -54,7 +54,7 @@ export class ProbeSchedule {
   update({ targets, answering, alarming }: ScheduleInput): void {
     this.#guarded = new Set(successors(answering.intersection(alarming), this.#nodeId));
     this.#watched = new Set(successors(targets, this.#nodeId));
-    // A peer that sends no alarms, such as one of an older release, is outside the ring and has no guard.
+    // A peer whose alarms do not reach this node is outside the ring and has no guard.
     this.#always = this.#guarded.union(this.#watched).union(answering.difference(alarming));
     // Each node starts at its own place on the ring, so that the nodes do not all probe the same peer.
     const rest = [...targets.difference(this.#always)].toSorted();

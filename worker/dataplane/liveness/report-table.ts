@@ -47,8 +47,7 @@ export class ReportTable {
       attachments: new Set(report.stoppedAttachments.slice(0, limits.peerReportIds)),
     };
     this.#rows.set(nodeId, { ...dead, incarnation, sequence, receivedAtMs: nowMs });
-    if (report.sendsAlarms) this.#alarming.add(nodeId);
-    else this.#alarming.delete(nodeId);
+    this.#alarming.add(nodeId);
     return !isSameDead(before ?? noneDead, dead);
   }
 

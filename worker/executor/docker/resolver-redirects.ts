@@ -79,7 +79,7 @@ export class ResolverRedirects {
   }
 
   get #isEnabled(): boolean {
-    return this.#parts.topology()?.hostNames === true;
+    return this.#parts.topology() !== undefined;
   }
 
   async #list(signal: AbortSignal): Promise<void> {
@@ -140,7 +140,6 @@ export class ResolverRedirects {
 
   /** Undefined for a container that needs the engine's resolver, for the names of a local network or for links. */
   #redirectOf({ Networks: endpoints }: ContainerDetails): Redirect | undefined {
-    if (!this.#isEnabled) return undefined;
     const { topology, networks } = this.#parts;
     const known = topology()?.networks ?? [];
     let redirect: Redirect | undefined;
@@ -155,7 +154,7 @@ export class ResolverRedirects {
 
   #hasOverlay({ Networks: endpoints }: ContainerDetails): boolean {
     const { topology, networks } = this.#parts;
-    const known = this.#isEnabled ? (topology()?.networks ?? []) : [];
+    const known = topology()?.networks ?? [];
     return known.some((one) => !one.ingress && Object.hasOwn(endpoints, networks.engineName(one)));
   }
 

@@ -10,7 +10,7 @@ import {
   noDnsSettings,
   overrideDns,
 } from '../../../common/pure/resolv-conf.ts';
-import type { Assignment, Topology } from '../../../proto/gen/dispatcher.ts';
+import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 
 const target = '/etc/resolv.conf';
 const targetPattern = /^\/*etc\/+resolv\.conf\/*$/;
@@ -20,7 +20,6 @@ type AskInfo = () => Promise<EngineInfo | undefined>;
 
 export interface TaskResolvConfParts {
   readonly files: ResolverFiles;
-  readonly topology: () => Topology | undefined;
   readonly log: Log;
 }
 
@@ -65,7 +64,7 @@ export class TaskResolvConf {
     assignment: Assignment,
     askInfo: AskInfo,
   ): Promise<{ readonly path: string; readonly options: readonly string[] } | undefined> {
-    const { files, topology } = this.#parts;
+    const { files } = this.#parts;
     const { taskId, networks, spec } = assignment;
     const overlay = networks.find(({ localDriver, ingress }) => localDriver === '' && !ingress);
     const info = overlay && (await askInfo());
@@ -73,10 +72,10 @@ export class TaskResolvConf {
     // SELinux would keep the container from reading the file.
     if (overlay === undefined || info === undefined || security.includes('name=selinux'))
       return undefined;
-    // Only the engine knows the names on a local network, and host names while a manager is old.
-    const needsEngine =
-      topology()?.hostNames !== true ||
-      networks.some(({ localDriver, predefined }) => localDriver !== '' && !predefined);
+    // Only the engine knows the names on a local network.
+    const needsEngine = networks.some(
+      ({ localDriver, predefined }) => localDriver !== '' && !predefined,
+    );
     const nameservers = [needsEngine ? engineResolver : overlay.gateway];
     const own = { ...(spec?.container?.dns ?? noDnsSettings), nameservers };
     const settings = overrideDns(files.inherited(), own);

@@ -26,8 +26,8 @@ export class HeldImages {
       for (const imageId of await sendableCopies(this.#engine, signal))
         await directory.reportImage(newReportImageRequest({ imageId, held: true }), { signal });
     } catch (error) {
-      // An older manager has no pushed images, and an authorization plugin may forbid the list.
-      const lasting = ['notImplemented', 'notFound', 'engineRefused'] as const;
+      // An authorization plugin may forbid the list.
+      const lasting = ['notFound', 'engineRefused'] as const;
       if (!lasting.some((code) => isShoalError(error, code))) throw error;
     }
     this.#reportedIncarnation = incarnation;

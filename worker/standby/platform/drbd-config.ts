@@ -7,7 +7,7 @@ import { scriptPath } from './run-files.ts';
 /** drbdadm needs addresses also for a resource that it does not connect. */
 const noLink: PairLink = { address: '127.0.0.1', peerAddress: '127.0.0.2' };
 
-/** A configuration of 0.4.0 lacks it. */
+/** A configuration that 0.4.0 has stored lacks it. */
 export const resyncHandler = 'before-resync-target';
 
 /**

@@ -10,7 +10,7 @@ import { orderOf, timeTags } from './snapshot-tags.ts';
 import { deadlines } from '../../deadlines.ts';
 
 export const validTag = 'shoal';
-/** Release 0.3.0 knows no markers, and removes every snapshot that has only this tag. */
+/** The only tag of a pending snapshot that release 0.3.0 has stored. */
 const barePendingTag = 'shoal-pending';
 export const pendingTag: string = `${barePendingTag},format=2`;
 const markerTag = 'shoal-marker';

@@ -48,9 +48,7 @@ export class TreeClient {
       try {
         if (base.length >= minPatchedBytes) return await this.#fetch(hash, work, base);
       } catch (error) {
-        // A manager before 0.6.0 refuses the request for a patch.
-        if (!isShoalError(error, 'permissionDenied') && !isShoalError(error, 'corrupt'))
-          throw error;
+        if (!isShoalError(error, 'corrupt')) throw error;
       }
       return await this.#fetch(hash, work);
     };

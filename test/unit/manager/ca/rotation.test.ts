@@ -131,14 +131,6 @@ describe('a root rotation', () => {
     await rig.update({}, { root: { certificatePem: lifecycle.trustRootPem, keyPem } });
     expect([rig.lifecycle, rig.keys]).toEqual([lifecycle, keys]);
   });
-
-  test('is refused while a node cannot follow', async () => {
-    rig.report(worker, NodeState.nodeDown, false);
-    await expect(rig.rotate()).rejects.toThrow('cannot follow: upgrade or remove n2');
-    rig.report(worker);
-    await rig.rotate();
-    expect(rig.proposer.view.nodes()).toHaveLength(2);
-  });
 });
 
 describe('after a rotation', () => {

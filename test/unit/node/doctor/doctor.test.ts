@@ -76,7 +76,6 @@ function clusterOf(networkOptions: readonly Record<string, string>[], unary: unk
       description: newNodeDescription({
         hostname: `n${n}`,
         dataPathAddress: `10.0.0.${n}`,
-        levelMax: n === 3 ? 1 : 2,
       }),
     }),
   }));
@@ -136,12 +135,11 @@ test.each([
   expect(of('engine')).toMatchObject(findings);
 });
 
-test('a run ends in time when nodes hang, and names an old one', async () => {
+test('a run ends in time when nodes hang', async () => {
   const { of, tookMs } = await run({ controlAvailable: true }, clusterOf([{}]));
   expect(tookMs).toBeLessThanOrEqual(7500);
   expect(of('nodes')).toMatchObject([
-    { Nodes: ['n2'], Message: 'the node did not answer: no response within 6.5 s' },
-    { Nodes: ['n3'], Message: 'the node runs an older release, which cannot be checked' },
+    { Nodes: ['n2', 'n3'], Message: 'the node did not answer: no response within 6.5 s' },
   ]);
   expect(of('data-ports')).toMatchObject([
     { Nodes: ['n1'], Message: 'not checked: the nft command is not installed' },
@@ -152,7 +150,7 @@ test('a run ends in time when nodes hang, and names an old one', async () => {
 test('a slow node that has answered once gets time for every step', async () => {
   const clock = new VirtualClock();
   const answers = {
-    inspect: newHostFacts(),
+    inspect: newHostFacts({ overlayError: 'no vxlan' }),
     sendProbes: { mtuBytes: 1500 },
     collectProbes: { arrivals: [], sources: [] },
   };
@@ -171,7 +169,10 @@ test.for([
   [1, []],
   [Infinity, [{ Nodes: ['n2'], Message: 'the node did not answer: connection is gone' }]],
 ])('a run is repeated once if %d inspections break', async ([breaks, findings]) => {
-  const answers = { inspect: newHostFacts(), collectProbes: { arrivals: [], sources: [] } };
+  const answers = {
+    inspect: newHostFacts({ overlayError: 'no vxlan' }),
+    collectProbes: { arrivals: [], sources: [] },
+  };
   let inspections = 0;
   const unary = async ({ name }: { name: string }) => {
     if (name.endsWith('inspect') && (inspections += 1) <= breaks)

@@ -31,7 +31,6 @@ const healthy = newHostFacts({
   answeredAtMs: nowMs,
   engineVersion: '20.10.24+dfsg1',
   firewall,
-  tracesTraffic: true,
   imageStore: 'classic',
   conntrack: { entries: 799, entriesMax: 1000 },
   unitMemory: [{ unit: 'docker.service', fixedBytes: 4e7, minBytes: 1e8, sliceMinBytes: 1e8 }],
@@ -100,7 +99,6 @@ function clusterOf(size: number, damage: Damage = {}): Observation {
       name: `n${n}`,
       isReady: true,
       isDrained: false,
-      isOld: false,
       isUnreachableManager: false,
       encryptionError: '',
       dataPathAddress: `10.0.0.${n}`,
@@ -242,7 +240,7 @@ test.for<[Partial<HostFacts>, string[]]>([
   expect(findings(3, { facts: { 2: facts } }).map((line) => line.split(' n2')[0])).toEqual(starts);
 });
 
-test('mixed image stores are named, and are a warning only on a node of an older release', () => {
+test('mixed image stores are named', () => {
   const containerd = { imageStore: 'containerd' };
   const images = (facts: Damage['facts'] & {}) =>
     reportOf(clusterOf(3, { facts })).Checks.find(({ Name }) => Name === 'images');
@@ -250,12 +248,6 @@ test('mixed image stores are named, and are a warning only on a node of an older
     Status: 'ok',
     Description: expect.stringContaining('classic on n1, n3; containerd on n2'),
   });
-  const old = { tracesTraffic: false, imageStore: '' };
-  expect(images({ 3: old })?.Status).toBe('ok');
-  expect(images({ 2: containerd, 3: old })?.Findings).toMatchObject([
-    { Status: 'warn', Nodes: ['n3'] },
-  ]);
-  expect(images({ 3: { ...old, engineVersion: '29.0.1' } })?.Status).toBe('warn');
 });
 
 describe('clocks', () => {
@@ -371,16 +363,6 @@ describe("containers' traffic", () => {
     expect(findings(3, damage)).toEqual([line]);
   });
 
-  test('a node of an older release is not blamed, and neither is its successor', () => {
-    const damage = { facts: { 2: { tracesTraffic: false } }, nodes: { 2: { traffic: undefined } } };
-    expect(findings(3, damage)).toEqual([
-      'skipped overlay n2: not checked: the node runs an older release',
-      'skipped overlay n3: not checked: no other node could send probes to it',
-      'skipped dns n2: not checked: the node runs an older release',
-      'skipped conntrack n2: not checked: the node runs an older release',
-    ]);
-  });
-
   test('probes to a node without the trial network do not count', () => {
     const value = { trialError: 'no bridge', probes: [], omissions: [], traces: [] };
     const lines = findings(3, { nodes: { 2: { traffic: { value } } } });
@@ -392,7 +374,6 @@ describe("containers' traffic", () => {
 test.for<[Partial<NodeObservation>, string, string]>([
   [{ isReady: false }, 'fail', 'the node is down'],
   [{ isReady: false, isDrained: true }, 'warn', 'the node is drained and down'],
-  [{ isOld: true }, 'warn', 'the node runs an older release, which cannot be checked'],
   [{ isUnreachableManager: true }, 'fail', 'the manager does not answer the other managers'],
   [{}, 'warn', 'the node did not answer: gone'],
 ])('no check passes while a node is silent: %o', ([node, Status, Message]) => {

@@ -22,12 +22,10 @@ const fresh: RenewalState = {
   policy,
   policyChangedAtMs: 0,
   sessionLostAtMs: undefined,
-  last: undefined,
+  renewedAtMs: undefined,
   jitter: 0,
 };
 const shorter = { ...policy, validityMs: 10 * hourMs };
-const asked = { atMs: 0, validityMs: shorter.validityMs };
-const justRenewed = { atMs: nowMs, validityMs: policy.validityMs };
 const rotated = { ...policy, rootsPem: 'root, next' };
 
 test.each<[string, Partial<RenewalState>, string | number]>([
@@ -35,14 +33,10 @@ test.each<[string, Partial<RenewalState>, string | number]>([
   ['renewal is not due before half of the lifetime', { wallMs: 50 * hourMs - 7 }, 7],
   ['and is due then', { wallMs: 50 * hourMs }, 'renew'],
   ['jitter delays it up to 80 %', { wallMs: 80 * hourMs - 7, jitter: 1 }, 7],
-  [
-    'it is due under a manager without a policy too',
-    { wallMs: 50 * hourMs, policy: undefined },
-    'renew',
-  ],
+  ['it is due without a policy too', { wallMs: 50 * hourMs, policy: undefined }, 'renew'],
   [
     'a wrong clock does not make it loop',
-    { wallMs: 90 * hourMs, last: justRenewed },
+    { wallMs: 90 * hourMs, renewedAtMs: nowMs },
     certificateCheckMs,
   ],
   ['a shorter expiry renews', { policy: shorter }, 'renew'],
@@ -52,20 +46,10 @@ test.each<[string, Partial<RenewalState>, string | number]>([
     { policy: shorter, policyChangedAtMs: nowMs, jitter: 0.5 },
     certificateSpreadMs / 2,
   ],
-  [
-    'a manager that ignores the expiry is asked once',
-    { policy: shorter, last: asked },
-    certificateCheckMs,
-  ],
-  [
-    'and then on the schedule of the policy',
-    { policy: shorter, last: asked, wallMs: 5 * hourMs },
-    'renew',
-  ],
   ['other roots renew', { policy: rotated }, 'renew'],
   [
     'but not in a loop while a manager lags',
-    { policy: rotated, last: justRenewed },
+    { policy: rotated, renewedAtMs: nowMs },
     certificateRepeatMs,
   ],
   ['an expired certificate is reissued', { wallMs: 100 * hourMs + 1 }, 'reissue'],

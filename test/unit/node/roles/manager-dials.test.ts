@@ -22,7 +22,11 @@ test.each([
     },
     [Symbol.asyncDispose]: () => Promise.resolve(),
   };
-  const dials = new ManagerDials({ clock, dialer: { dial: () => channel } });
+  const dials = new ManagerDials({
+    clock,
+    identity: { current: { incarnation: 0 } },
+    dialer: { dial: () => channel },
+  });
   const ended = dials.whenReady('m1:2377').then(
     () => 'ready',
     (error: unknown) => error.code,

@@ -9,7 +9,7 @@ import {
   type EndpointSet,
 } from '../../../../proto/gen/dispatcher.ts';
 import { DnsZone } from '../../../../worker/dataplane/dns-zone.ts';
-import { hasContestedName, onlyDeclaredNames } from '../../../../worker/dataplane/own-names.ts';
+import { hasContestedName } from '../../../../worker/dataplane/own-names.ts';
 import {
   completeUpdate,
   localNode,
@@ -174,13 +174,12 @@ describe("the name of a stack's own service", () => {
 
   it('is contested only on a node where a task of the stack could meet the other', () => {
     const apart = redisOf('blog', '127.52.0.1', []);
-    expect(hasContestedName([app, unwritten, other], localNode)).toBe(true);
-    expect(hasContestedName([app, own, other], 'elsewhere')).toBe(false);
-    expect(hasContestedName([app, own, apart], localNode)).toBe(false);
-    expect(hasContestedName([app, other], localNode)).toBe(false);
     const sets = [app, other, declared('redis')];
-    expect(hasContestedName(sets, localNode, onlyDeclaredNames)).toBe(true);
-    expect(hasContestedName([...sets, own], localNode, onlyDeclaredNames)).toBe(false);
+    expect(hasContestedName(sets, localNode)).toBe(true);
+    expect(hasContestedName(sets, 'elsewhere')).toBe(false);
+    expect(hasContestedName([app, apart, declared('redis')], localNode)).toBe(false);
+    expect(hasContestedName([app, other], localNode)).toBe(false);
+    expect(hasContestedName([...sets, own], localNode)).toBe(false);
   });
 });
 

@@ -223,11 +223,4 @@ describe('a manager', () => {
     expect(end.reason).toBe('unavailable');
     expect([opened, closed]).toEqual([1, 1]);
   });
-
-  test('that knows nothing of logs is left alone', async () => {
-    await using older = new MemoryRpcServer([], clock);
-    const end = serve(older);
-    await clock.advance(10_000);
-    expect(end.reason).toBeUndefined();
-  });
 });

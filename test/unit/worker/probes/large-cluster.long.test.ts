@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
-import { decodePeerReport, encodePeerReport, newPeerReport } from '../../../../proto/gen/node.ts';
+import { encodePeerReport, newPeerReport } from '../../../../proto/gen/node.ts';
 import {
   planKernelState,
   routedBridgeName,
@@ -26,8 +26,6 @@ let isOpen = () => true;
 class Node {
   log = new KeptLog();
   packets = 0;
-  /** An older release neither sends alarms nor announces them. */
-  isOld = false;
 
   constructor({ nodeId, tunnelAddress }) {
     this.nodeId = nodeId;
@@ -46,9 +44,8 @@ class Node {
     this.receive = receive;
     const send = (to, bytes) => {
       const peer = byAddress.get(to);
-      const sent = this.isOld ? withoutAlarms(bytes) : bytes;
       this.packets += 1;
-      if (isOpen(this, peer)) clock.schedule(1, () => peer.receive?.(this.address, sent));
+      if (isOpen(this, peer)) clock.schedule(1, () => peer.receive?.(this.address, bytes));
     };
     return { send, [Symbol.dispose]: () => (this.receive = undefined) };
   }
@@ -88,10 +85,6 @@ const nodes = topology.peers
   .map((peer) => new Node(peer))
   .toSorted((one, other) => (one.nodeId < other.nodeId ? -1 : 1));
 const byAddress = new Map(nodes.map((node) => [node.address, node]));
-
-function withoutAlarms(bytes) {
-  return encodePeerReport({ ...decodePeerReport(bytes), sendsAlarms: false, checkNodes: [] });
-}
 
 function idsOf(list) {
   return list
@@ -186,21 +179,6 @@ test('false alarms and lost packets take no node out, and cost little', slow, as
   expect(logged()).toBe(before);
   expect(nodes[1].packets / 20).toBeLessThanOrEqual(45);
   await heal();
-});
-
-test('nodes of an older release are found as soon, and so are those after them', slow, async () => {
-  for (const node of nodes.slice(70, 80)) {
-    await node.stop();
-    node.isOld = true;
-    node.start();
-  }
-  await clock.advance(3000);
-  for (const dead of [nodes[78], nodes[80]]) {
-    const rest = cutOff([dead]);
-    await clock.advance(1900);
-    expect(distinctViews(rest)).toEqual([dead.nodeId]);
-    await heal();
-  }
 });
 
 test('a node whose daemon has stopped stays in the rotation', slow, async () => {

@@ -14,16 +14,11 @@ import {
   encodeFromProxy,
   newFromProxy,
   newProxyHello,
+  type ProxyHello,
   newProxyHttp,
-  newProxyStats,
   newProxyRoute,
 } from '../../../../proto/gen/node.ts';
-import {
-  newRouteGuards,
-  newRouteRules,
-  newPortConfig,
-  PortProtocol,
-} from '../../../../proto/gen/specs.ts';
+import { newRouteGuards, newPortConfig, PortProtocol } from '../../../../proto/gen/specs.ts';
 import { Channel, proxyProtocol } from '../../../../worker/proxy/channel.ts';
 import { ProxyClient, type ProxySpawner } from '../../../../worker/proxy/client.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -99,6 +94,13 @@ function webSet(port = 8080): EndpointSet {
     endpoints: [newEndpoint({ taskId: 'a', address: '10.0.0.1' })],
   });
 }
+
+const helloOf070 = {
+  tellsDrained: true,
+  hasNamedRoutes: true,
+  hasOwnNames: true,
+  hasRouteRules: true,
+};
 
 describe('ProxyClient', () => {
   it('acknowledges at once, and starts nothing, while no port has to be served', async () => {
@@ -243,12 +245,7 @@ describe('ProxyClient', () => {
 
   it('asks a proxy of another version to drain, and starts its own in its place', async () => {
     const stage = await new Stage().prepare();
-    const old = new OldProxy(proxyProtocol + 1);
-    const listener = await stage.network
-      .host('node')
-      .listen({ kind: 'unix', path: stage.process.socketPath }, (stream) => {
-        old.accept(stream, () => void listener.close());
-      });
+    const old = await OldProxy.listen(stage, proxyProtocol + 1);
     const daemon = stage.daemon();
     const { version } = await stage.during(daemon.apply(5, [webSet()], never));
     expect(version).toBe(5);
@@ -258,49 +255,44 @@ describe('ProxyClient', () => {
   });
 
   it.each([
-    ['0.5.0', {}, { timeoutMs: 300_000 }],
-    ['0.6.0', { hasNamedRoutes: true }, { rules: newRouteRules() }],
-    ['0.6.0 without a CDN', { hasNamedRoutes: true }, {}, ['192.0.2.1']],
-    [
-      '0.7.0',
-      { hasNamedRoutes: true, hasRouteRules: true },
-      { guards: newRouteGuards({ authSecret: 's' }) },
-    ],
-  ])(
-    'keeps the proxy of %s until a route needs a newer one',
-    async (_, hello, route, trustedProxies = []) => {
-      const stage = await new Stage().prepare();
-      const old = new OldProxy(proxyProtocol, hello);
-      const listener = await stage.network
-        .host('node')
-        .listen({ kind: 'unix', path: stage.process.socketPath }, (stream) => {
-          old.accept(stream, () => void listener.close());
-        });
-      const daemon = stage.daemon();
-      await stage.clock.advance(1000);
-      expect(daemon.status().running).toBe(true);
-      expect(daemon.status().lacksRules).toBe(hello.hasRouteRules ? undefined : true);
-      expect(old.messages).not.toContain('stop');
-      const http = newProxyHttp({ httpPort: 81, routes: [newProxyRoute(route)], trustedProxies });
-      expect(await stage.during(daemon.apply(5, [], never, http))).toMatchObject({ version: 5 });
-      expect(old.messages.at(-1)).toBe('stop');
-      expect(old.messages).not.toContain('endpoints');
-      expect(daemon.status().lacksRules).toBeUndefined();
-      stage.end();
-    },
-  );
-
-  it("keeps the proxy of 0.6.0 until another stack has the name of a local stack's service", async () => {
+    ['0.3.0', proxyProtocol - 1, { tellsDrained: true }],
+    ['0.5.0', proxyProtocol, { tellsDrained: true }],
+    ['0.6.0', proxyProtocol, { tellsDrained: true, hasNamedRoutes: true }],
+  ])('replaces the proxy of %s before the agent has said anything', async (_, protocol, hello) => {
     const stage = await new Stage().prepare();
-    const old = new OldProxy(proxyProtocol);
-    const listener = await stage.network
-      .host('node')
-      .listen({ kind: 'unix', path: stage.process.socketPath }, (stream) => {
-        old.accept(stream, () => void listener.close());
-      });
+    const old = await OldProxy.listen(stage, protocol, hello);
+    const daemon = stage.daemon();
+    await stage.clock.advance(1000);
+    expect(old.messages).toEqual(['hello', 'stop']);
+    expect(daemon.status()).toMatchObject({ running: true, pid: 1 });
+    stage.end();
+  });
+
+  it('keeps the proxy of 0.7.0 until a route needs a newer one', async () => {
+    const stage = await new Stage().prepare();
+    const old = await OldProxy.listen(stage, 9, helloOf070);
+    const daemon = stage.daemon();
+    await stage.clock.advance(1000);
+    expect(daemon.status()).toMatchObject({ running: true, pid: 4711 });
+    expect(old.messages).not.toContain('stop');
+    const route = newProxyRoute({ guards: newRouteGuards({ authSecret: 's' }) });
+    const http = newProxyHttp({ httpPort: 81, routes: [route] });
+    expect(await stage.during(daemon.apply(5, [], never, http))).toMatchObject({ version: 5 });
+    expect(old.messages.at(-1)).toBe('stop');
+    expect(old.messages).not.toContain('endpoints');
+    stage.end();
+  });
+
+  it('keeps the proxy of 0.7.0 until another stack has a name that a local stack declares', async () => {
+    const stage = await new Stage().prepare();
+    const old = await OldProxy.listen(stage, proxyProtocol, helloOf070);
     const sink = stage.daemon().namesSink(localNode);
     await stage.clock.advance(1000);
-    const own = { ...localServiceOf('shop_redis', ['127.50.0.1']), stack: 'shop' };
+    const own = {
+      ...localServiceOf('shop_web', ['127.50.0.1']),
+      stack: 'shop',
+      declaredNames: ['redis'],
+    };
     const first = sink.apply(completeUpdate([own]), never);
     await stage.clock.advance(1000);
     expect(old.messages).toContain('names');
@@ -310,20 +302,6 @@ describe('ProxyClient', () => {
     const second = sink.apply(newNetworkUpdate({ put: [{ ...other, stack: 'blog' }] }), never);
     await stage.during(Promise.all([first, second]));
     expect([old.messages, stage.process.spawned]).toEqual([['hello', 'stop'], 1]);
-    stage.end();
-  });
-
-  it('starts its own in the place of another version before the agent has said anything', async () => {
-    const stage = await new Stage().prepare();
-    const old = new OldProxy(proxyProtocol + 1);
-    const listener = await stage.network
-      .host('node')
-      .listen({ kind: 'unix', path: stage.process.socketPath }, (stream) => {
-        old.accept(stream, () => void listener.close());
-      });
-    const daemon = stage.daemon();
-    await stage.clock.advance(10_000);
-    expect(daemon.status()).toMatchObject({ running: true, pid: 1 });
     stage.end();
   });
 
@@ -465,25 +443,6 @@ describe('the end of a task’s connections', () => {
     expect(await outcomeOf(stage, waiting)).toBe('no patience');
     stage.end();
   });
-
-  it('is asked for four times a second where the proxy is of a build that does not tell', async () => {
-    const stage = await new Stage().prepare();
-    const old = new OldProxy(proxyProtocol);
-    await stage.network
-      .host('node')
-      .listen({ kind: 'unix', path: stage.process.socketPath }, (stream) => {
-        old.accept(stream, () => undefined);
-      });
-    old.openTo = 'a';
-    const waiting = new Ending(stage.daemon());
-    await stage.clock.advance(1_010);
-    expect(waiting.outcome).toBeUndefined();
-    expect(old.messages).toEqual(['hello', 'stats', 'stats', 'stats', 'stats', 'stats']);
-    old.openTo = undefined;
-    await stage.clock.advance(250);
-    expect(waiting.outcome).toBe('drained');
-    stage.end();
-  });
 });
 
 /** Waits for the end of the connections to task `a`. */
@@ -513,34 +472,34 @@ async function outcomeOf(stage: Stage, ending: Ending): Promise<string | undefin
  */
 class OldProxy {
   readonly messages: string[] = [];
-  /** The task to which this fake proxy has an open connection, if any. */
-  openTo: string | undefined;
-  readonly #protocol: number;
 
-  readonly #hello;
-
-  constructor(protocol: number, hello = {}) {
-    this.#protocol = protocol;
-    this.#hello = hello;
+  /** Starts one that listens on the stage's control socket until it is asked to stop. */
+  static async listen(
+    stage: Stage,
+    protocol: number,
+    hello: Partial<ProxyHello> = {},
+  ): Promise<OldProxy> {
+    const old = new OldProxy();
+    const address = { kind: 'unix', path: stage.process.socketPath } as const;
+    const listener = await stage.network.host('node').listen(address, (stream) => {
+      old.#accept(
+        stream,
+        newProxyHello({ protocol, pid: 4711, ...hello }),
+        () => void listener.close(),
+      );
+    });
+    return old;
   }
 
-  accept(stream: ByteStream, onStop: () => void): void {
-    const channel: Channel = new Channel(stream, {
+  #accept(stream: ByteStream, value: ProxyHello, onStop: () => void): void {
+    const channel = new Channel(stream, {
       message: (payload) => {
         const kind = decodeToProxy(payload).message?.kind ?? 'unknown';
         this.messages.push(kind);
         if (kind === 'stop') onStop();
-        if (kind === 'stats') this.#sendStats(channel);
       },
       closed: () => undefined,
     });
-    const value = newProxyHello({ protocol: this.#protocol, pid: 4711, ...this.#hello });
     channel.send(encodeFromProxy(newFromProxy({ message: { kind: 'hello', value } })));
-  }
-
-  #sendStats(channel: Channel): void {
-    const tasks = this.openTo === undefined ? [] : [{ taskId: this.openTo, open: 1 }];
-    const value = newProxyStats({ tasks });
-    channel.send(encodeFromProxy(newFromProxy({ message: { kind: 'stats', value } })));
   }
 }

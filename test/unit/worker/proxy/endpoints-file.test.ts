@@ -42,7 +42,7 @@ describe('EndpointsFile', () => {
     const whole = await disk.readFile(path);
     const damaged = [...whole.keys()].flatMap((index) => {
       const flipped = whole.slice();
-      flipped[index] = (whole[index] ?? 0) ^ 1;
+      flipped[index] = (whole[index] ?? 0) ^ 4;
       return [flipped, whole.slice(0, index)];
     });
     for (const bytes of damaged) {

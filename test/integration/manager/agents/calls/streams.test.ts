@@ -44,21 +44,16 @@ afterEach(async () => {
   stack = new AsyncDisposableStack();
 });
 
-async function rig(
-  serve: StreamHandler['serve'],
-  roles: StreamHandler['roles'] = ['manager'],
-  { isNearOld = false } = {},
-) {
-  const row = (role: NodeRole, capabilities = ['streams']) => ({
+async function rig(serve: StreamHandler['serve'], roles: StreamHandler['roles'] = ['manager']) {
+  const row = (role: NodeRole) => ({
     lifecycle: { role },
-    status: { description: { capabilities } },
+    status: {},
   });
   const rows = new Map([
     [idOf('near'), row(NodeRole.manager)],
     [idOf('far'), row(NodeRole.manager)],
     [idOf('w'), row(NodeRole.worker)],
     [idOf('v'), row(NodeRole.worker)],
-    [idOf('old'), row(NodeRole.worker, [])],
     [idOf('down'), row(NodeRole.worker)],
   ]);
   const view = () =>
@@ -77,7 +72,7 @@ async function rig(
     const sessionSignal = vi.fn<() => AbortSignal>(() => session.signal);
     const calls = new CallBroker({ nodeId, view, clock, managerOf: () => toOther, sessionSignal });
     const broker = new StreamBroker({ nodeId, view, clock, calls });
-    const streams = isNearOld && name === 'near' ? undefined : broker.serve.bind(broker);
+    const streams = broker.serve.bind(broker);
     const server = stack.use(
       new ClusterServer({ credentials, clusterId, handlers: nodeCallsHandlers(calls), streams }),
     );
@@ -172,17 +167,11 @@ test("a handler's error follows its bytes, and a bug fails only its stream", asy
 
 test('a refusal names its cause', async () => {
   const { far, v, rows } = await rig(() => Promise.resolve());
-  await expect(open(far, 'old')).rejects.toThrow('the node runs an older release');
   await expect(open(far, 'down')).rejects.toThrow('the node has no session');
   await expect(open(far, 'w', 'other')).rejects.toThrow('does not serve this kind of stream');
   await expect(open(v)).rejects.toThrow("the caller's role may not open this stream");
   rows.delete(idOf('far'));
   await expect(open(far)).rejects.toMatchObject({ code: 'permissionDenied' });
-});
-
-test('a manager of an older release is named as the reason', async () => {
-  const { far } = await rig(() => Promise.resolve(), ['manager'], { isNearOld: true });
-  await expect(open(far)).rejects.toThrow('the manager on the way is of an older release');
 });
 
 test('a stream waits for a manager that is slow to shake hands', async () => {

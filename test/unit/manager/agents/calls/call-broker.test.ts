@@ -40,7 +40,6 @@ afterEach(async () => {
 interface Options {
   readonly callerRole?: 'manager' | 'worker';
   readonly storedRole?: NodeRole;
-  readonly isNearOld?: boolean;
   readonly clock?: NodeClock | VirtualClock;
   /** How late the node's timers are. */
   readonly lateMs?: number;
@@ -52,7 +51,6 @@ async function rig(
   {
     callerRole = 'manager',
     storedRole = NodeRole.manager,
-    isNearOld = false,
     clock = new NodeClock(),
     lateMs = 0,
   }: Options = {},
@@ -73,7 +71,7 @@ async function rig(
   const server = new MemoryRpcServer(nodeCallsHandlers(near), clock);
   const channel = (id: string, role: 'manager' | 'worker', to = server) =>
     to.channel({ nodeId: asId(id), clusterId: asId('c'), role });
-  const toNear = channel('far', callerRole, isNearOld ? new MemoryRpcServer([], clock) : server);
+  const toNear = channel('far', callerRole, server);
   const far = new CallBroker({ ...parts, nodeId: asId('far'), managerOf: () => toNear });
   const handlers = [{ kind: 'unary', method: echo, handle }] as RpcHandler[];
   const late = {
@@ -146,11 +144,6 @@ test.for([{ callerRole: 'worker' }, { storedRole: NodeRole.worker }] as const)(
     await expect(call(far)).rejects.toMatchObject({ code: 'permissionDenied' });
   },
 );
-
-test('a manager of an older release is named as the reason', async () => {
-  const { far, call } = await rig(hang, { isNearOld: true });
-  await expect(call(far)).rejects.toThrow('its session is with a manager of an older release');
-});
 
 test.each([
   ['a starved node', 50, 8000, 'done'],

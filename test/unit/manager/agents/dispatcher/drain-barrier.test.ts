@@ -255,7 +255,7 @@ describe('the stop of a task that serves', () => {
     const [one, two] = await bothServing();
     rig.fixture.change({ ops: [deleteOp(Table.services, 'web')] });
     await want('a', TaskState.remove);
-    expect(one.endpoints.last?.remove).toEqual(['web']);
+    expect(one.endpoints.last?.put).toMatchObject([{ serviceId: 'web', ports: [], endpoints: [] }]);
     expect(one.told).toEqual({ a: TaskState.running });
     await one.follow();
     expect(one.told).toEqual({ a: TaskState.running });

@@ -1,12 +1,6 @@
 // What a manager stores of the description that opens a session.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { createOp } from '../../../../../manager/store/ops.ts';
-import {
-  newCluster,
-  newClusterLifecycle,
-  newMemoryPressure,
-  newNodeDescription,
-} from '../../../../../proto/gen/objects.ts';
+import { newMemoryPressure, newNodeDescription } from '../../../../../proto/gen/objects.ts';
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import { nodeId } from '../../../../lib/manager/store-proposer.ts';
 
@@ -57,30 +51,11 @@ describe('a session on a full disk', () => {
   });
 });
 
-test.each([
-  [3, 'heartbeat failure'],
-  [4, 'heartbeat failure after it ran short of memory'],
-])('at level %d, a node under memory pressure goes down with "%s"', async (level, message) => {
-  const value = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level }) });
-  rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
+test('a node under memory pressure goes down with that cause', async () => {
   const memoryPressure = newMemoryPressure({});
   await one.open({ description: newNodeDescription({ engineAvailable: true, memoryPressure }) });
   await rig.clock.advance(16_000);
-  expect(rig.fixture.view.node(nodeId('one'))?.status.message).toBe(message);
-});
-
-test.each([
-  [4, ''],
-  [5, 'java'],
-])('at level %d, the process that took the memory is stored as "%s"', async (level, stored) => {
-  const value = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level }) });
-  rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
-  const memoryPressure = newMemoryPressure({ outsideTasks: true, outsideProcess: 'java' });
-  await one.open({ description: newNodeDescription({ engineAvailable: true, memoryPressure }) });
-  await rig.clock.advance(1000);
-  const { description } = rig.fixture.view.node(nodeId('one')).status;
-  expect(description.memoryPressure).toMatchObject({
-    outsideTasks: level === 5,
-    outsideProcess: stored,
-  });
+  expect(rig.fixture.view.node(nodeId('one'))?.status.message).toBe(
+    'heartbeat failure after it ran short of memory',
+  );
 });

@@ -9,6 +9,7 @@ import * as objects from '../../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../../proto/gen/specs.ts';
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import { putValue } from '../../../../lib/manager/store-fixture.ts';
+import { newestLevel } from '../../../../../manager/store/levels.ts';
 
 let rig: DispatcherRig;
 
@@ -34,8 +35,11 @@ async function connect(machine) {
   return Object.assign(client, { session: await client.open({ machine }) });
 }
 
-async function start(level = 5) {
-  const value = objects.newCluster({ id: 'c', lifecycle: objects.newClusterLifecycle({ level }) });
+async function start() {
+  const value = objects.newCluster({
+    id: 'c',
+    lifecycle: objects.newClusterLifecycle({ level: newestLevel }),
+  });
   rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
   return await connect(original);
 }
@@ -143,7 +147,7 @@ test('a copy with the same hardware ids is told apart by its boot', async () => 
   expect(await ask(original)).toBe('twin');
 });
 
-test('a clone on an older release gets no session', async () => {
+test('a clone that names no machine gets no session', async () => {
   const holder = await start();
   expect((await new NodeClient(rig, 'one', '10.0.0.2').open()).ended).toBe('failedPrecondition');
   expect(holder.session.ended).toBeUndefined();
@@ -194,15 +198,6 @@ test('a manager cannot change machines', async () => {
   const value = objects.newNodeLifecycle({ role: NodeRole.manager });
   rig.fixture.change({ ops: [putValue('one', { kind: 'nodeLifecycle', value })] });
   expect(() => keep('b')).toThrow('shoal node demote h');
-});
-
-test('an open session records its machine when the level rises', async () => {
-  await start(4);
-  expect(stored()).toBeUndefined();
-  const value = objects.newClusterLifecycle({ level: 5 });
-  rig.fixture.change({ ops: [putValue('c', { kind: 'clusterLifecycle', value })] });
-  await rig.clock.settle();
-  expect(stored().holder).toEqual(original);
 });
 
 test("a rebooted holder gets a session although the manager's disk is full", async () => {

@@ -1,7 +1,6 @@
 /** Shows what nodes are told of overlay networks: topology, VIPs, members, and the drain of a task behind a VIP. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { Capability } from '../../../../../common/pure/capabilities.ts';
 import { createOp, deleteOp } from '../../../../../manager/store/ops.ts';
 import { hostNetworksOf } from '../../../../../node/daemon/host-networks.ts';
 import { Presence } from '../../../../../proto/gen/dispatcher.ts';
@@ -43,9 +42,9 @@ function addTask(id, host, fields = {}) {
   rig.task(id, { network, ...fields }, 'db');
 }
 
-async function connect(id, capabilities = [Capability.networks]) {
+async function connect(id) {
   const client = new NodeClient(rig, id);
-  const description = objects.newNodeDescription({ engineAvailable: true, capabilities });
+  const description = objects.newNodeDescription({ engineAvailable: true });
   await client.open({ description });
   const endpoints = await client.endpoints();
   await client.acknowledge(endpoints.last.version);
@@ -231,15 +230,13 @@ test('few members with long lists of DNS servers arrive in several messages', as
   expect(mergeEndpointsMessages(endpoints.messages).put[0].members).toHaveLength(100);
 });
 
-test('the stop of a task behind a VIP waits for the nodes that route, not for a node of the last release', async () => {
+test('the stop of a task behind a VIP waits for the nodes that route', async () => {
   addTask('a', '0.3', { status: running });
   const one = await connect('one');
-  const old = await connect('two', []);
   await change(stop('a'));
   expect(one.assignments.last.assign[0].desiredState).toBe(TaskState.running);
   await one.client.acknowledge(one.endpoints.last.version);
   expect(one.assignments.last.assign[0].desiredState).toBe(TaskState.shutdown);
-  expect(old.endpoints.messages).toMatchObject([{ put: [], topology: undefined }]);
 });
 
 test.each([

@@ -1,7 +1,6 @@
 /** Shows what nodes are told of HTTP routes, and that the drain barrier covers their tasks. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { Capability } from '../../../../../common/pure/capabilities.ts';
 import { deleteOp, createOp, take } from '../../../../../manager/store/ops.ts';
 import * as objects from '../../../../../proto/gen/objects.ts';
 import * as specs from '../../../../../proto/gen/specs.ts';
@@ -33,9 +32,9 @@ afterEach(async () => {
   await rig.group[Symbol.asyncDispose]();
 });
 
-async function connect(id, capabilities = [Capability.networks]) {
+async function connect(id) {
   const client = new NodeClient(rig, id);
-  const description = objects.newNodeDescription({ engineAvailable: true, capabilities });
+  const description = objects.newNodeDescription({ engineAvailable: true });
   await client.open({ description });
   const endpoints = await client.endpoints();
   const follow = () => client.acknowledge(endpoints.last.version);
@@ -50,7 +49,7 @@ async function change(...ops) {
 }
 
 test('a route leads to the healthy tasks, each on the port of its own spec', async () => {
-  const [node, old] = [await connect('one'), await connect('two', [])];
+  const node = await connect('one');
   expect(node.set()).toMatchObject({ ports: [], route: { hosts: ['shop.test'] } });
   await change(putValue('shop', { kind: 'serviceSpec', value: shop({ port: 81, sticky: true }) }));
   expect(node.set().route.sticky).toBe(true);
@@ -61,10 +60,9 @@ test('a route leads to the healthy tasks, each on the port of its own spec', asy
     { taskId: 'a', routePort: 80 },
     { taskId: 'b', routePort: 81 },
   ]);
-  expect(old.endpoints.messages.flatMap(({ put }) => put)).toMatchObject([{ serviceId: 'web' }]);
 });
 
-test('a guarded route has no port in the field that an older node reads', async () => {
+test('a guarded route has its port in a field of its own', async () => {
   await change(
     createOp({
       kind: 'cluster',

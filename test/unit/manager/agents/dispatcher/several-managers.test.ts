@@ -2,7 +2,6 @@
 // leader changes. Both read one store, so only unreplicated state differs.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ServerCall } from '../../../../../common/ports/rpc.ts';
-import { Capability } from '../../../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { asId } from '../../../../../common/pure/ids.ts';
 import { limits } from '../../../../../common/pure/limits.ts';
@@ -227,7 +226,6 @@ describe('a node with a session at another manager', () => {
 describe('a node that stops answering the probes of two peers', () => {
   const description = newNodeDescription({
     engineAvailable: true,
-    capabilities: [Capability.probeReports],
   });
   let one: NodeClient;
   let session: Reader<SessionMessage>;
@@ -270,8 +268,10 @@ describe('a node that stops answering the probes of two peers', () => {
     expect(a.state('one')).toBe(NodeState.nodeReady);
   });
 
-  test('keeps three heartbeats if its manager is of the first release', async () => {
-    a.group.spawn('old manager', (signal) => a.dispatcher.follow('old', tellsOf('one', 0, signal)));
+  test('keeps three heartbeats if its manager reports no period', async () => {
+    a.group.spawn('other manager', (signal) =>
+      a.dispatcher.follow('other', tellsOf('one', 0, signal)),
+    );
     await a.clock.advance(14_000);
     expect(a.state('one')).toBe(NodeState.nodeReady);
   });

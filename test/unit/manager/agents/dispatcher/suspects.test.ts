@@ -1,6 +1,5 @@
 // Shows on virtual time for how long a silent node is suspect before the leader gives it up.
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { Capability } from '../../../../../common/pure/capabilities.ts';
 import { healthOf } from '../../../../../manager/lifecycle/node-health.ts';
 import { deadlines } from '../../../../../manager/deadlines.ts';
 import { createOp } from '../../../../../manager/store/ops.ts';
@@ -11,17 +10,17 @@ import {
 } from '../../../../../proto/gen/objects.ts';
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import { nodeId } from '../../../../lib/manager/store-proposer.ts';
+import { newestLevel } from '../../../../../manager/store/levels.ts';
 
 const description = newNodeDescription({
   engineAvailable: true,
-  capabilities: [Capability.probeReports],
 });
 let rig: DispatcherRig;
 let one: NodeClient;
 let term: AbortController;
 
-async function start(level = 5): Promise<void> {
-  const value = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level }) });
+async function start(): Promise<void> {
+  const value = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level: newestLevel }) });
   rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
   rig.serve();
   rig.lead(0, term.signal);
@@ -109,9 +108,4 @@ test('time in which the leader stalls does not count against a suspect', async (
   goOn();
   expect(await healthAfter(6000)).toBe('suspect');
   expect(await healthAfter(1500)).toBe('down');
-});
-
-test('beside an older manager, a silent node is down at once', async () => {
-  await start(4);
-  expect(await healthAfter(15_500)).toBe('down');
 });

@@ -11,8 +11,8 @@ const folder = new URL('../../../../testdata/liveness/', import.meta.url);
 const checkMs = 500;
 
 /**
- * The commands of a script. Names that start with `m` are managers, and names that start with `old`
- * are nodes of the first release. Live nodes send heartbeats as an agent does.
+ * The commands of a script. Names that start with `m` are managers.
+ * Live nodes send heartbeats as an agent does.
  */
 class Cluster {
   table = new LivenessTable();
@@ -62,7 +62,6 @@ class Cluster {
   wait(seconds) {
     const traitsOf = (name) => ({
       isManager: name.startsWith('m'),
-      reportsProbes: !name.startsWith('old'),
     });
     const lines = [];
     for (let leftMs = seconds * 1000; leftMs > 0; leftMs -= checkMs) {
@@ -108,7 +107,6 @@ const pastMs = fc.oneof(
 const mostly = (usual, rare) => fc.constantFrom(usual, usual, usual, rare);
 const anyNode = fc.record({
   isManager: mostly(false, true),
-  reportsProbes: mostly(true, false),
   heardAtMs: pastMs,
   periodMs: fc.constantFrom(5000, 5000, 5000, 1000, 20_000),
   canBeAsked: mostly(true, false),
@@ -145,7 +143,7 @@ test('a node gets three heartbeats, or 4 s if it can be asked and more than one 
   await forEveryNode(({ node, nodes, graceMs }) => {
     const accusers = nodes.filter((one) => one !== node && one.silentSinceMs.has(node.nodeId));
     const isReported = accusers.length > 1 || accusers.some(({ isManager }) => isManager);
-    const mayHurry = isReported && node.reportsProbes && node.canBeAsked && node.periodMs === 5000;
+    const mayHurry = isReported && node.canBeAsked && node.periodMs === 5000;
     expect(graceMs).toBeGreaterThanOrEqual(mayHurry ? 4000 : 3 * node.periodMs);
     if (graceMs < 3 * node.periodMs) hurried += 1;
   });
@@ -156,7 +154,7 @@ test('a node that answers the probes of a live peer gets 30 s', async () => {
   const witness = { nodeId: 'witness', heardAtMs: nowMs, answering: ids };
   const clusters = anyCluster.map((nodes) => [...nodes, { ...nodes[0], ...witness }]);
   await forEveryNode(({ node, graceMs }) => {
-    const isJudged = node.reportsProbes && node.nodeId !== witness.nodeId;
+    const isJudged = node.nodeId !== witness.nodeId;
     expect(graceMs).toBeGreaterThanOrEqual(isJudged ? 30_000 : 0);
   }, clusters);
 });

@@ -1,4 +1,4 @@
-// Filters logs by text and end time, with nodes that know the filter and with nodes that do not.
+// Filters logs by text and end time.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { decodeUtf8 } from '../../../../../common/pure/utf8.ts';
@@ -9,30 +9,23 @@ let rig: LogRig;
 /** The lines that each node has sent to the manager. */
 let sent: Record<string, string[]>;
 
-/** Records a node's lines. A node of 0.2.0 drops the fields of the filter when it decodes an order. */
-function reconnect(node, isOld) {
+/** Records a node's lines. */
+function reconnect(node) {
   rig.at(node).disconnect();
   rig.at(node).connect((channel) => ({
     unary(method, request, options) {
       sent[node].push(...request.lines.map(({ text }) => decodeUtf8(text).trimEnd()));
       return channel.unary(method, request, options);
     },
-    async *serverStream(method, request, options) {
-      for await (const message of channel.serverStream(method, request, options)) {
-        const value = { ...message.order?.value, text: '', until: '' };
-        yield isOld && message.order?.kind === 'start'
-          ? { ...message, order: { kind: 'start', value } }
-          : message;
-      }
-    },
+    serverStream: channel.serverStream.bind(channel),
   }));
 }
 
 async function write(...texts) {
   for (const text of texts)
     for (const [node, task] of [
-      ['one', 'new'],
-      ['two', 'old'],
+      ['one', 'a'],
+      ['two', 'b'],
     ]) {
       await rig.clock.advance(1);
       rig.at(node).engine.write(containerOf(task), text);
@@ -42,26 +35,26 @@ async function write(...texts) {
 beforeEach(async () => {
   rig = new LogRig();
   sent = { one: [], two: [] };
-  reconnect('one', false);
-  reconnect('two', true);
-  await rig.task('new', 'one');
-  await rig.task('old', 'two');
+  reconnect('one');
+  reconnect('two');
+  await rig.task('a', 'one');
+  await rig.task('b', 'two');
 });
 
 afterEach(async () => {
   await rig[Symbol.asyncDispose]();
 });
 
-test('old and new nodes give the same matches, and a new node sends nothing else', async () => {
+test('the nodes send only the matches', async () => {
   const matches = ['ÄRGER a.*', '\u001b[31märger\u001b[0m A.* again'];
   await write('ärger abc', ...matches);
   const until = new Date(rig.clock.wallMs()).toISOString().replace('Z', '000000Z');
   await write('ärger a.* too late', 'later', 'latest');
   const client = await rig.read({ filter: { text: 'Ärger a.*', until } });
-  expect(client.texts).toEqual(matches.flatMap((text) => [`new ${text}`, `old ${text}`]));
+  expect(client.texts).toEqual(matches.flatMap((text) => [`a ${text}`, `b ${text}`]));
   expect(client).toMatchObject({ ended: 'end', missing: [] });
-  expect([sent.one, sent.two.length]).toEqual([matches, 6]);
-  // The new node stops at the first line after the end.
+  expect([sent.one, sent.two]).toEqual([matches, matches]);
+  // A node stops at the first line after the end.
   expect(rig.at('one').engine.containers()[0].log.linesRead).toBe(4);
   expect(rig.at('one').openStreams).toBe(0);
 });
@@ -71,7 +64,7 @@ test('a followed log is filtered at once, also if its last line does not match',
   const client = await rig.read({ follow: true, filter: { text: 'hit', until: '' } });
   await write('miss', 'hit 2');
   await rig.clock.advance(2 * liveDelayMs);
-  expect(client.texts).toEqual(['new hit 1', 'old hit 1', 'new hit 2', 'old hit 2']);
+  expect(client.texts).toEqual(['a hit 1', 'b hit 1', 'a hit 2', 'b hit 2']);
 });
 
 test.each([
@@ -84,7 +77,7 @@ test.each([
   const client = await rig.read({ tail, follow, filter: { text: 'hit', until: '' } });
   await write('hit 4');
   await rig.clock.advance(2 * liveDelayMs);
-  expect(client.texts).toEqual(hits.flatMap((hit) => [`new hit ${hit}`, `old hit ${hit}`]));
+  expect(client.texts).toEqual(hits.flatMap((hit) => [`a hit ${hit}`, `b hit ${hit}`]));
   expect(await rig.read({ tail, filter: { text: 'none', until: '' } })).toMatchObject({
     texts: [],
     ended: 'end',

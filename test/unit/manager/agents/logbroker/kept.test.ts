@@ -1,10 +1,7 @@
 // The logs of tasks that the store no longer knows.
 import { expect, test } from 'vitest';
 
-import {
-  logKeepingOf,
-  tasksWithNewKeeping,
-} from '../../../../../manager/agents/dispatcher/log-keeping.ts';
+import { logKeepingOf } from '../../../../../manager/agents/dispatcher/log-keeping.ts';
 import { maxLogReads } from '../../../../../manager/agents/logbroker/limits.ts';
 import { surveyKeptLogs } from '../../../../../manager/controlapi/services/kept-logs.ts';
 import { purgeLogs } from '../../../../../manager/controlapi/stacks/purge-logs.ts';
@@ -84,13 +81,9 @@ test('a purge is forgotten once its logs would have expired', async () => {
   expect(purgeLogs(view, 'c').ops.map(({ op }) => op.kind)).toEqual(['create', 'delete', 'delete']);
 });
 
-test("a new level sends a node's tasks again, which only then ask it to keep their logs", async () => {
+test("a node is asked to keep its tasks' logs", async () => {
   const { rig } = await surveyed();
   const [task] = rig.view.tasks();
-  const [before, after] = [6, 7].map((level) => ({ lifecycle: { level } }));
-  const event = { table: Table.clusters, before, after };
-  expect(tasksWithNewKeeping(rig.view, event, task.nodeId)).toContain(task);
-  expect(logKeepingOf({ level: 6 }, task)).toBeUndefined();
   expect(logKeepingOf(rig.view, task)).toMatchObject({
     keepMs: 7 * 86_400_000,
     maxBytes: 100 * 2 ** 20,

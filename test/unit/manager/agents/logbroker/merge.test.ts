@@ -67,19 +67,6 @@ test('long logs are merged with a few batches of each in memory, also if they sh
   expect(client.ended).toBe('end');
 });
 
-test('an older manager that does not pace its stream delays long logs once, and loses no line', async () => {
-  const { broker } = rig.managers.get('second');
-  const order = broker.orderLogs.bind(broker);
-  broker.orderLogs = (request, call) => order({ ...request, paced: false, resumed: [] }, call);
-  const lines = await write(
-    `${'bc'.repeat(20)}${'c'.repeat(60)}${'b'.repeat(60)}`,
-    'x'.repeat(8000),
-  );
-  const client = await rig.read();
-  await rig.clock.advance(logNodeMs);
-  expect([client.ended, new Set(client.texts).size]).toEqual(['end', lines.length]);
-});
-
 test('short logs are merged even if there are more than can be read at once', async () => {
   const names = Array.from({ length: maxLogReads + 20 }, (_, index) => `t${index}`);
   for (const name of names) await rig.task(name, 'one');
