@@ -83,19 +83,6 @@ export function missingImageIn(message: string): string | undefined {
     : /^the image (\S+) cannot be /.exec(message)?.[1];
 }
 
-/** What a node lacks for overlay networks, from its error. */
-export function overlayLack(error: string): Record<'program' | 'module', string | undefined> {
-  return {
-    program: /^the (\S+) command is not installed/.exec(error)?.[1],
-    module: /has no (\S+) module/.exec(error)?.[1],
-  };
-}
-
-/** True for a node's error about a published port that something else has bound. */
-export function isPortTaken(error: string): boolean {
-  return /in use|holds/.test(error);
-}
-
 /** The code of a daemon's error without the header `errorCodeHeader`. A worker's refusal has none, because a manager also sends that text while its role restarts. */
 export function refusalCode(text: string): string | undefined {
   if (text === 'page not found') return 'unknownRoute';

@@ -1,6 +1,6 @@
 /**
- * A whole number of up to 64 bits. Beyond 2^53 - 1, `value` stops at that bound and `digits` holds the exact number. So code that computes,
- * and a node that does not know the digits, still sees a very large number.
+ * A whole number of up to 64 bits. Beyond 2^53 - 1, `value` stops at that bound and `digits` holds the exact number. So code that computes
+ * still sees a very large number.
  */
 export interface WideInteger {
   readonly value: number;

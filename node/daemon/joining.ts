@@ -35,7 +35,7 @@ import {
   type HostPort,
   type Interfaces,
 } from './addresses.ts';
-import { clockFault, clockFaultOfTls, isClockFault } from './certificates/clock-fault.ts';
+import { clockFault, isClockFault } from './certificates/clock-fault.ts';
 import type { ClusterNets } from './cluster-net.ts';
 import { maxJoinRemotes } from './config.ts';
 
@@ -128,14 +128,13 @@ export async function enrol(
       signal.throwIfAborted();
       if (!isShoalError(error) || !isOfOneManager(error)) throw error;
       parts.log.at('warn', 'cannot join through this manager', { address, error });
-      const cause = clockFaultOfTls(error, parts.clock.wallMs()) ?? error;
-      if (isClockFault(cause)) advice = '';
-      failures.set(address, cause);
+      if (isClockFault(error)) advice = '';
+      failures.set(address, error);
       // A manager cannot tell a slow leader from none, and closes the connection of a slow caller.
-      if (isLate(cause) || (isAlive && !isClockFault(cause)))
+      if (isLate(error) || (isAlive && !isClockFault(error)))
         [silent, late] = [silent + 1, late + 1];
       else open.delete(address);
-      hasResponse ||= isAlive && isLate(cause);
+      hasResponse ||= isAlive && isLate(error);
       return undefined;
     }
   };

@@ -9,10 +9,7 @@ const advice = 'set the clocks of both hosts, for example with NTP';
  */
 const latestMs = 253_402_300_799_000;
 
-/**
- * Returns an error if this node's clock and a manager's differ by more than certificates allow.
- * @param managerMs 0 if the manager is too old to report its time
- */
+/** Returns an error if this node's clock and a manager's differ by more than certificates allow. */
 export function clockFault({
   ownMs,
   managerMs,
@@ -20,23 +17,9 @@ export function clockFault({
   ownMs: number;
   managerMs: number;
 }): ShoalError | undefined {
-  if (managerMs === 0 || Math.abs(ownMs - managerMs) <= certificateBackdateMs) return undefined;
+  if (Math.abs(ownMs - managerMs) <= certificateBackdateMs) return undefined;
   return fault(
     `the clock of this node says ${timeText(ownMs)} and the manager's says ${timeText(managerMs)}: ${advice}`,
-  );
-}
-
-/**
- * Returns a clock-skew error if TLS rejected a manager's certificate as expired or not yet valid.
- * For managers that do not report their time.
- */
-export function clockFaultOfTls(error: unknown, ownMs: number): ShoalError | undefined {
-  const [reason] =
-    /certificate (?:is not yet valid|has expired)/.exec(isShoalError(error) ? error.message : '') ??
-    [];
-  if (reason === undefined) return undefined;
-  return fault(
-    `the clock of this node says ${timeText(ownMs)}, and by that the manager's ${reason}: ${advice}`,
   );
 }
 

@@ -1,7 +1,6 @@
 // The `shoal doctor` checks that concern a single host.
 import { hostPackage, oldPackages, versionIn } from '../../../common/pure/host-programs.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { isPortTaken, overlayLack } from '../../../common/pure/older-texts.ts';
 import { snapEngine } from '../../../common/pure/snap-engine.ts';
 import type {
   DataPlaneFacts,
@@ -74,11 +73,7 @@ export function judgeKernels(seen: Observation): Finding[] {
   });
 }
 
-function overlayFix({ overlayError, overlayProgram, overlayModule }: HostFacts): string {
-  const { program, module } =
-    overlayProgram || overlayModule
-      ? { program: overlayProgram, module: overlayModule }
-      : overlayLack(overlayError);
+function overlayFix({ overlayProgram: program, overlayModule: module }: HostFacts): string {
   if (program) return installText(program);
   if (module) return `install the kernel's modules, then run "modprobe ${module}"`;
   return 'run the daemon as root, on Linux 5.7 or newer with vxlan, br_netfilter and nf_tables';
@@ -174,8 +169,7 @@ export function judgeProxies(seen: Observation): Finding[] {
       const names = shortList(ports.map(({ port, protocol }) => `${port}/${protocol}`));
       const stop =
         'stop the program that holds the port ("ss -lptun" names it), or publish another';
-      const errno = ports[0]?.errno;
-      const fix = (errno ? errno === 'EADDRINUSE' : isPortTaken(error)) ? stop : '';
+      const fix = ports[0]?.errno === 'EADDRINUSE' ? stop : '';
       return warn(`published port ${names} is not served: ${error}`, fix);
     });
     if (proxy.error === '') return unserved;

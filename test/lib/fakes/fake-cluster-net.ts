@@ -46,11 +46,8 @@ export class FakeManagers implements ClusterNets {
   /** The role that the fake managers grant in the next join or certificate renewal. */
   role: NodeRole = NodeRole.worker;
   raftId = 77;
-  /**
-   * Milliseconds that the managers' clock is ahead of the node's; undefined if the managers do not
-   * report their time.
-   */
-  skewMs: number | undefined = 0;
+  /** How far the managers' clock is ahead of the node's. */
+  skewMs = 0;
   managers: readonly ManagerAddress[] = [address('m1', 1), address('m2', 2)];
   /** PEM text that is appended to the root certificate in the unauthenticated `Root` response. */
   appendedPem = '';
@@ -112,7 +109,7 @@ export class FakeManagers implements ClusterNets {
           this.#answer(at, () =>
             newRootResponse({
               trustRootPem: this.foundation.trustRootPem + this.appendedPem,
-              wallMs: this.skewMs === undefined ? 0 : this.#clock.wallMs() + this.skewMs,
+              wallMs: this.#clock.wallMs() + this.skewMs,
             }),
           ),
         reissue: () =>

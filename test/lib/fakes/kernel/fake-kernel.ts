@@ -88,7 +88,9 @@ export class FakeKernel implements Commands {
     await Promise.resolve();
     signal.throwIfAborted();
     if (this.missing.has(command.program))
-      throw new ShoalError('notFound', `the ${command.program} command is not installed`);
+      throw new ShoalError('notFound', `the ${command.program} command is not installed`, {
+        fields: { program: command.program },
+      });
     try {
       return { exitCode: 0, stdout: this.intercept(command) ?? this.#run(command), stderr: '' };
     } catch (error) {

@@ -185,15 +185,6 @@ describe('a node does not join', () => {
     expect(managers.joined).toEqual([]);
   });
 
-  test('with a wrong clock at a manager that does not tell its time: the clock is named', async () => {
-    managers.skewMs = undefined;
-    managers.spoil = () => {
-      throw new ShoalError('unavailable', 'connection is gone: certificate is not yet valid');
-    };
-    const { message } = await refusal(join());
-    expect(message).toMatch(/the clock of this node says .* not yet valid: set the clocks.*NTP\)$/);
-  });
-
   test('a cluster with another root: the secret is not told, nor another manager asked', async () => {
     const other = await createAuthority(new X509Signer(), entropy, clock.wallMs());
     const token = other.keys.workerJoinToken;
