@@ -1,5 +1,4 @@
 // Every `shoal.*` label that users set. The names are stored: never rename one. docs/reference/labels.md is generated from this file.
-import type { Capability } from './capabilities.ts';
 import { type ErrorFields, ShoalError } from './errors.ts';
 
 export interface LabelDescription {
@@ -11,14 +10,12 @@ export interface LabelDescription {
   readonly isMapping?: true;
   /** Set if a change of the label replaces the service's tasks. */
   readonly replacesTasks?: 'yes' | 'when added or removed';
-  /** What a node needs to run the tasks, besides the capability `labels`. */
-  readonly capability?: Capability;
   /** The page that explains the label, if that is not its group's. */
   readonly page?: string;
 }
 
 /** The labels of one feature. */
-interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks' | 'capability'> {
+interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks'> {
   /** The page that explains the labels, relative to docs/guides. */
   readonly page: string;
   /** The key in `featureLevel` of the cluster level that the labels need. */
@@ -279,7 +276,6 @@ const groups = {
     page: 'services.md#devices-gpus-and-privileges',
     feature: 'containerOptions',
     on: 'service or container',
-    capability: 'container-options',
     replacesTasks: 'yes',
     hasParser: true,
     labels: {
@@ -300,7 +296,6 @@ const groups = {
   shares: {
     page: 'services.md#sidecars',
     feature: 'sharedContainers',
-    capability: 'sharing',
     replacesTasks: 'yes',
     hasParser: true,
     labels: {
@@ -325,7 +320,6 @@ const groups = {
   hooks: {
     page: 'services.md#run-a-command-after-the-start-or-before-the-stop',
     feature: 'sharedContainers',
-    capability: 'sharing',
     replacesTasks: 'yes',
     hasParser: true,
     labels: {
@@ -350,19 +344,16 @@ const groups = {
         name: 'shoal.ports.address',
         values: 'ADDRESS:[PUBLISHED]:TARGET[/PROTOCOL], separated by commas',
         replacesTasks: 'yes',
-        capability: 'compose',
       },
       healthStartup: {
         name: 'shoal.health.startup',
         values: ['fail', 'wait'],
         default: 'fail',
-        capability: 'compose',
       },
       ownName: {
         name: 'shoal.dns.self',
         values: ['false', 'true'],
         default: 'false',
-        capability: 'compose',
       },
       vip: { name: 'shoal.vip', values: 'NETWORK=IPV4-ADDRESS, separated by commas' },
       replaceLost: { name: 'shoal.restart.lost', values: ['false', 'true'], default: 'false' },
@@ -399,7 +390,6 @@ const groups = {
     page: 'deploy.md#files-and-data',
     feature: 'fileTrees',
     on: 'service or container',
-    capability: 'file-trees',
     replacesTasks: 'yes',
     hasParser: true,
     labels: {
@@ -413,7 +403,6 @@ const groups = {
     page: '../reference/project-data.md#the-label',
     feature: 'composeMounts',
     on: 'container',
-    capability: 'mount-owners',
     replacesTasks: 'yes',
     hasParser: true,
     labels: {

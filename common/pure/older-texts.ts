@@ -91,11 +91,6 @@ export function refusalCode(text: string): string | undefined {
   return text.startsWith('This node is not a swarm manager. Use') ? 'notInSwarm' : undefined;
 }
 
-/** For a node's warning below level 5, which has no `taskWarnings`. */
-export function isTaskWarningOf(serviceName: string, warning: string): boolean {
-  return /^task (\S+?)(?:\.\d+)? /.exec(warning)?.[1] === serviceName;
-}
-
 /** What follows `waits` for a reason with which the scheduler holds tasks back; undefined for any other reason. */
 export function waitPredicate(action: string): string | undefined {
   if (action.startsWith('waiting for ')) return action.slice('waiting '.length);

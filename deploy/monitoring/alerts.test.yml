@@ -788,4 +788,4 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, kind: volume-anonymous, service: db }
             exp_annotations:
-              summary: Service db loses its data with each new task. Run shoal status.
+              summary: Service db runs without its earlier data. Run shoal status.

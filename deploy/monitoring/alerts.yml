@@ -456,7 +456,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: Service {{ $labels.service }} loses its data with each new task. Run shoal status.
+          summary: Service {{ $labels.service }} runs without its earlier data. Run shoal status.
 
       - alert: ShoalLabelWithoutEffect
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="label-dormant"}[45s]))

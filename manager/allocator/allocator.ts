@@ -23,7 +23,7 @@ import { endpointDraft, releaseDrafts, subnetDraft } from './drafts.ts';
 import { planEndpoint } from './plan-endpoint.ts';
 import { planSubnet } from './plan-subnet.ts';
 import { planTasks } from './plan-tasks.ts';
-import { lacksTunnel, planTunnels } from './plan-tunnels.ts';
+import { planTunnels } from './plan-tunnels.ts';
 import { portName } from './spaces.ts';
 import { commonHosts } from '../specs/routes.ts';
 import { routesOf } from '../../common/pure/service-routes.ts';
@@ -46,8 +46,8 @@ export class Allocator implements Decider {
     if (event.table === Table.services) return this.#keysOfService(event, view);
     if (event.table === Table.tasks) return this.#keysOfTask(event, view);
     if (event.table === Table.nodes && event.after !== undefined)
-      return lacksTunnel(view, event.after) ? [tunnelsKey] : [];
-    // A removed node frees a tunnel address, and the cluster's level may have risen.
+      return event.after.tunnel === undefined ? [tunnelsKey] : [];
+    // A removed node frees a tunnel address, and the cluster's row holds the pools.
     if (event.table === Table.nodes || event.table === Table.clusters) return tunnelKeys(view);
     if (event.table === Table.attachments)
       return event.kind === 'delete' ? this.#starved(view) : [];
@@ -120,7 +120,7 @@ function awaitingHosts(view: StoreView, removed: ServiceRow | undefined): readon
 }
 
 function tunnelKeys(view: StoreView): readonly string[] {
-  return view.nodes().some((node) => lacksTunnel(view, node)) ? [tunnelsKey] : [];
+  return view.nodes().some(({ tunnel }) => tunnel === undefined) ? [tunnelsKey] : [];
 }
 
 /**

@@ -33,10 +33,7 @@ export function usedSubnets(view: StoreView, exceptId = ''): readonly UsedSubnet
   return used;
 }
 
-/**
- * Returns the host networks that a node reports, plus its own addresses, since older nodes report
- * no networks.
- */
+/** Returns the host networks that a node reports, plus its own addresses, which those may not cover. */
 export function reportedHostNetworks({ status }: NodeRow): readonly HostNetwork[] {
   const addresses = [status.address, status.description?.dataPathAddress ?? ''];
   return [

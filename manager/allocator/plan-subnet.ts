@@ -16,7 +16,6 @@ import {
 } from '../../common/pure/subnet-search.ts';
 import type { Claim } from '../../proto/gen/changeset.ts';
 import { newNetworkAllocation, type NetworkAllocation } from '../../proto/gen/objects.ts';
-import { hasFeature } from '../store/levels.ts';
 import { take } from '../store/ops.ts';
 import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -49,7 +48,7 @@ export function planSubnet(
     subnet: formatCidr(subnet),
     gateway,
     vni: freeVni(view),
-    guarded: hasFeature(view, 'networks'),
+    guarded: true,
   });
 }
 

@@ -1,6 +1,5 @@
 import { newTaskNetwork, type TaskNetwork } from '../../proto/gen/objects.ts';
 import type { Budget, DecideTime, Draft } from '../store/decider.ts';
-import { hasFeature } from '../store/levels.ts';
 import { take, withUnknown } from '../store/ops.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { taskChunks } from '../store/task-chunks.ts';
@@ -96,8 +95,7 @@ function planHeir(input: TaskInput, { task, ended }: Heir, now: DecideTime): Tas
       donors: ended.filter((old) => heldBy(old, network.addresses).length > 0),
     };
   const attachments = attachmentsOf(view, task.revision.spec);
-  if (ended.length === 0 || attachments.kind === 'missing' || !hasFeature(view, 'partialAddresses'))
-    return undefined;
+  if (ended.length === 0 || attachments.kind === 'missing') return undefined;
   const kept = [task, ...ended].flatMap((one) => heldBy(one, one.addresses));
   const addresses = attachments.networks.flatMap(
     ({ id }) => kept.find(({ networkId }) => networkId === id) ?? [],

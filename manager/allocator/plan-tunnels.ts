@@ -18,7 +18,6 @@ import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, newNodeTunnel, Table } from '../../proto/gen/objects.ts';
 import { networksBucket, nodesBucket } from '../store/buckets.ts';
 import { noDecision, type Decision } from '../store/decider.ts';
-import { hasFeature } from '../store/levels.ts';
 import { putOp, readBucket, readOf, take, type FacetKey } from '../store/ops.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -43,14 +42,9 @@ const fallbackSpans: readonly AddressSpan[] = [
   { first: 0xc6_12_00_00, last: 0xc6_13_ff_ff },
 ];
 
-/** True when the node needs a tunnel address and has none. */
-export function lacksTunnel(view: StoreView, node: NodeRow): boolean {
-  return hasFeature(view, 'networks') && node.tunnel === undefined;
-}
-
 /** Gives a tunnel address to each node that has none, in order of id. The first decision also chooses the cluster's pool. */
 export function planTunnels(view: StoreView): Decision {
-  const waiting = view.nodes().filter((node) => lacksTunnel(view, node));
+  const waiting = view.nodes().filter(({ tunnel }) => tunnel === undefined);
   const clusterId = view.clusterId();
   if (waiting.length === 0 || clusterId === undefined) return noDecision;
   const pool = tunnelPool(view) ?? choosePool(view);

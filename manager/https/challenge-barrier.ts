@@ -1,6 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
-import { Capability } from '../../common/pure/capabilities.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
 import { newAwaitChallengeRequest } from '../../proto/gen/certificates.ts';
@@ -54,6 +53,5 @@ export function challengeBarrier({ view, channelTo, clock }: BarrierParts): Awai
 }
 
 function servesRoutes({ status }: NodeRow): boolean {
-  if (status.state === NodeState.nodeDown) return false;
-  return status.description?.capabilities.includes(Capability.labels) === true;
+  return status.state !== NodeState.nodeDown && status.description !== undefined;
 }

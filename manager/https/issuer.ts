@@ -2,7 +2,6 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { isRehearsal } from '../store/cluster-restore.ts';
-import { hasFeature } from '../store/levels.ts';
 import { attemptCertificate, type AttemptParts } from './attempt.ts';
 import { hostId, internalIssuer, storedHosts } from './records.ts';
 import { followHint } from './renewal-hint.ts';
@@ -130,7 +129,7 @@ export class CertificateIssuer {
     const isSettled =
       state.issuer === goal.issuer && state.failure?.scope !== goal.scope && dueMs > clock.wallMs();
     const hint = this.#hintStep(host);
-    if (isSettled && hint.dueMs < dueMs && hasFeature(view(), 'dnsChallenges')) return hint;
+    if (isSettled && hint.dueMs < dueMs) return hint;
     return { dueMs, kind: goal.zone ? 'dns-01' : 'http-01', zone: goal.zone?.name, run };
   }
 

@@ -18,7 +18,6 @@ import { isGrouped, membersWith } from '../volumes/rules/groups.ts';
 import { isFormerNode } from '../store/cluster-restore.ts';
 import { isBelowFloor } from '../store/levels.ts';
 import { isJobSpec } from '../store/job.ts';
-import { hasFeature } from '../store/levels.ts';
 import { mustStayUp } from '../specs/serving.ts';
 import { haveDied } from '../specs/dead-tasks.ts';
 
@@ -61,7 +60,7 @@ const table: readonly Row[] = [
   [{ action: 'stay', cause: 'database' }, staysForDatabase],
   [
     { action: 'replace', cause: 'reboot' },
-    ({ view, node, task, tie }) => tie.writes && isPlaced(task) && isRebooting(view, node),
+    ({ node, task, tie }) => tie.writes && isPlaced(task) && isRebooting(node),
   ],
   [{ action: 'replace', cause: 'volume' }, ({ tie }) => tie.home === 'displaced'],
   [{ action: 'wait', cause: 'home' }, ({ tie, node }) => tie.home !== 'free' && isDown(node)],
@@ -129,8 +128,8 @@ export function isSuspended(view: StoreView, task: TaskRow): boolean {
 }
 
 function stopsLast(one: Case): boolean {
-  const { view, task, node, tie } = one;
-  if (!asksToPrepare(node.spec) || !hasFeature(view, 'preparedReboots')) return false;
+  const { task, node, tie } = one;
+  if (!asksToPrepare(node.spec)) return false;
   return isPlaced(task) && tie.home !== 'displaced' && waitsForReboot(one);
 }
 
@@ -142,7 +141,7 @@ function isKeptForWork({ view, task, node }: Case): boolean {
 
 function sleepsForReboot(one: Case): boolean {
   const { view, task, node } = one;
-  if (!isRebooting(view, node)) return false;
+  if (!isRebooting(node)) return false;
   if (keptDatabase(view, task)) return keepsContainer(view, task);
   return restartsInPlace(view, task) && waitsForReboot(one);
 }
@@ -176,7 +175,6 @@ function hasOnlyNode(one: Case): boolean {
 /** The node may start the task before it learns of the move, so a job and a writer stay. */
 function mayStartElsewhere(one: Case): boolean {
   const { view, task, tie } = one;
-  if (!hasFeature(view, 'nodeHealth')) return false;
   // A stalled node cannot stop a container that has started.
   const mayOverlap = task.revision.spec.update?.order === UpdateOrder.startFirst;
   const isTooLate =
@@ -193,16 +191,13 @@ function isDead({ view, task, node }: Case): boolean {
   const service = view.service(task.serviceId);
   if (service !== undefined && isGrouped(view, service))
     return haveDied(
-      view,
       node,
       membersWith(view, service).flatMap(({ id }) => view.tasksOfService(id)),
     );
   // Only the engine knows the exit code, so a task that may have finished its work must not run again.
   const { spec } = task.revision;
   const { condition = RestartCondition.restartAny } = spec.task?.restart ?? {};
-  return (
-    (condition === RestartCondition.restartAny || mustStayUp(spec)) && haveDied(view, node, [task])
-  );
+  return (condition === RestartCondition.restartAny || mustStayUp(spec)) && haveDied(node, [task]);
 }
 
 function mayRunElsewhere({ view, task, tie }: Case): boolean {

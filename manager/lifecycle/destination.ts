@@ -173,7 +173,7 @@ function returnNodeOf(view: StoreView, task: TaskRow): NodeRow | undefined {
   const node = last && view.node(last.nodeId);
   if (last === undefined || node === undefined || !tieOf(view, task).writes) return undefined;
   const isBack = !isDown(node) && node.spec.availability !== NodeAvailability.drain;
-  const isDue = isRebooting(view, node) || (last.move?.returns === true && isBack);
+  const isDue = isRebooting(node) || (last.move?.returns === true && isBack);
   const constraints = task.revision.spec.task?.placement?.constraints ?? [];
   // A node that has just booted may not have reported its engine's labels yet.
   const isUnknown = node.status.description?.engineAvailable !== true;

@@ -2,7 +2,6 @@
 import { NodeAvailability, RestartCondition } from '../../proto/gen/specs.ts';
 import { nodeMatcher } from '../specs/constraint.ts';
 import { isJobSpec } from '../store/job.ts';
-import { hasFeature, nodeHasFeature } from '../store/levels.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -31,10 +30,8 @@ export function keepsContainer(view: StoreView, task: TaskRow): boolean {
   const stack = deployedStack(view, spec);
   // A removal empties the history first. The node would take a restart that is under way for a failure.
   if (!stack?.releases.history.length && task.restart === undefined) return false;
-  const levelMax = view.node(task.nodeId)?.status.description?.levelMax ?? 0;
   return (
-    hasFeature(view, 'restartsInPlace') &&
-    nodeHasFeature(levelMax, 'restartsInPlace') &&
+    view.node(task.nodeId)?.status.description !== undefined &&
     isLive(task) &&
     isPlaced(task) &&
     !isJobSpec(spec) &&

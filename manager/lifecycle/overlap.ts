@@ -9,7 +9,6 @@ import {
 } from '../../proto/gen/specs.ts';
 import { hasBehaviour } from '../specs/behaviours.ts';
 import { asksToStopFirst } from '../specs/move-labels.ts';
-import { hasFeature } from '../store/levels.ts';
 import { awaitsEngine, deadTasksOf, isDown } from '../store/node-status.ts';
 import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
@@ -34,7 +33,6 @@ function whyNoExtraTask(view: StoreView, service: ServiceRow): string | undefine
   const { spec } = service.current;
   const mode = spec.mode?.mode;
   if (mode?.kind !== 'replicated') return mode?.kind === 'global' ? 'global service' : 'job';
-  if (!hasFeature(view, 'moves')) return 'a manager runs an older version of Shoal';
   if (asksToStopFirst(spec)) return `label ${MoveLabel.drain}=stop-first`;
   if (hasBehaviour(spec, ComposeLabel.sticky)) return `label ${ComposeLabel.sticky}`;
   if (spec.task?.restart?.condition === RestartCondition.restartNone)

@@ -31,7 +31,7 @@ export interface Tie {
   readonly writes: boolean;
   /** The task writes to a named volume that other nodes can mount too. */
   readonly writesRemotely: boolean;
-  /** The task is from before level 4, and its anonymous volumes have no home yet. */
+  /** The task was stored by a release before 0.4.0, and its anonymous volumes have no home yet. */
   readonly isUnrecorded: boolean;
 }
 

@@ -6,11 +6,7 @@ import type { StoreView } from '../store/view.ts';
 /** @throws ShoalError `invalidArgument` if the cluster encrypts all traffic and the joining node cannot */
 export function requireCanEncrypt(view: StoreView, request: JoinRequest): void {
   if (request.canEncrypt || !(meshOf(view).wanted || sendsEncrypted(view))) return;
-  const why =
-    request.encryptionError === ''
-      ? 'runs an older release of Shoal: upgrade it'
-      : `cannot use WireGuard (${request.encryptionError}): fix that`;
   throw invalid(
-    `the swarm encrypts all traffic between its nodes, but this node ${why}, then join again`,
+    `the swarm encrypts all traffic between its nodes, but this node cannot use WireGuard (${request.encryptionError}): fix that, then join again`,
   );
 }

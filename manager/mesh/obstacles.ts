@@ -1,5 +1,5 @@
 import { MeshStage, type MeshState } from '../../proto/gen/objects.ts';
-import { canEncrypt, knowsMesh } from '../specs/mesh.ts';
+import { canEncrypt } from '../specs/mesh.ts';
 import { isDown } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
@@ -35,11 +35,6 @@ export function faultOf(node: NodeRow): Obstacle | undefined {
   const { description } = node.status;
   if (description === undefined) return undefined;
   const subject = `node ${nodeName(node)}`;
-  if (!knowsMesh(node))
-    return {
-      cause: `${subject} runs an older release of Shoal, which cannot encrypt all traffic`,
-      remedy: 'upgrade Shoal there',
-    };
   if (!canEncrypt(node))
     return {
       cause: `${subject} cannot use WireGuard (${description.encryptionError})`,

@@ -29,7 +29,7 @@ import { isDatabaseServer } from '../volumes/rules/one-offs.ts';
 import { slotsUsing, volumeRow, volumesOfService, tasksMounting } from '../volumes/rules/users.ts';
 import type { Activity } from './activity.ts';
 
-/** False while the release only fetches images and waits for its turn. Below level 7, only its progress tells. */
+/** False while the release only fetches images and waits for its turn. A release that was stored before 0.7.0 lacks `beganAtMs`, so its progress counts too. */
 export function isAtWork(view: StoreView, release: Release): boolean {
   const { beganAtMs, checkpoint, data } = release;
   if (beganAtMs > 0 || partsOf(view, release).some(({ step }) => step)) return true;

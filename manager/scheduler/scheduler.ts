@@ -21,7 +21,6 @@ import {
 import { dependentsAffectedBy, type Hold } from '../specs/dependencies.ts';
 import { taskOf, type ServiceEvent, type StoreEvent } from '../store/events.ts';
 import { keyPages } from '../store/key-pages.ts';
-import { hasFeature } from '../store/levels.ts';
 import { homeOf, putOp, readOf, withUnknown } from '../store/ops.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import { isOver, isPlaced, isTerminal, isUnplaced } from '../store/task-state.ts';
@@ -148,7 +147,7 @@ function endsVacancy({ kind, facets }: StoreEvent, task: TaskRow, view: StoreVie
 function draftsOf(view: StoreView, placement: ServicePlacement, now: DecideTime): Draft[] {
   const drafts: Draft[] = [];
   for (const placed of chunksOf(placement.placed)) {
-    const tied = hasFeature(view, 'volumes') ? placed.filter(({ homes }) => homes) : [];
+    const tied = placed.filter(({ homes }) => homes);
     drafts.push({
       reason: 'tasks placed',
       reads: [
@@ -171,7 +170,7 @@ function draftsOf(view: StoreView, placement: ServicePlacement, now: DecideTime)
   }
   for (const explained of chunksOf(placement.explained)) {
     const ops = explained.map(({ task, ...why }) =>
-      putPlacement(task, { nodeId: task.nodeId, ...storable(view, why) }),
+      putPlacement(task, { nodeId: task.nodeId, ...why }),
     );
     drafts.push({ reason: reasonOf(explained[0]), reads: [], claims: [], ops });
   }
@@ -195,17 +194,12 @@ function explanationOf(
   if (unplaced === undefined) return [];
   const isSame = unplaced.length === known.length && unplaced.every(isKnown);
   if (isSame && stickyNodeId === (placement?.stickyNodeId ?? '')) return [];
-  const fields = { unplaced: unplaced.map((one) => storable(view, one)), stickyNodeId };
-  const value = withUnknown(newServicePlacement(fields), placement?.unknown);
+  const value = withUnknown(newServicePlacement({ unplaced, stickyNodeId }), placement?.unknown);
   const op = putOp({ ...homeOf.servicePlacement, key: id }, { kind: 'servicePlacement', value });
   return [{ reason: reasonOf(unplaced[0]), reads: [], claims: [], ops: [op] }];
 }
 
 type Explanation = Pick<UnplacedTasks, 'explanation' | 'explanationCode'>;
-
-function storable<Why extends Explanation>(view: StoreView, why: Why): Why {
-  return hasFeature(view, 'statusCodes') ? why : { ...why, explanationCode: '' };
-}
 
 /** The timeline's reason for an explanation: its first clause, without the verdicts of the filters. */
 function reasonOf(why: Explanation | undefined): string {

@@ -4,9 +4,6 @@ import { MeshStage, newMeshState, type MeshState } from '../../proto/gen/objects
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
-/** What a node needs to encrypt all its traffic. */
-export const meshCapabilities: readonly Capability[] = [Capability.mesh, Capability.encryption];
-
 export function meshOf(view: StoreView): MeshState {
   return view.cluster()?.lifecycle.mesh ?? newMeshState();
 }
@@ -26,5 +23,5 @@ export function knowsMesh(node: NodeRow | undefined): boolean {
 }
 
 export function canEncrypt({ status }: NodeRow): boolean {
-  return meshCapabilities.every((one) => status.description?.capabilities.includes(one) === true);
+  return status.description?.capabilities.includes(Capability.encryption) === true;
 }

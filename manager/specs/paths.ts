@@ -5,7 +5,6 @@ import { isOverlay } from '../../common/pure/network-kinds.ts';
 import { addressRealm } from '../../common/pure/path-diagnosis.ts';
 import { NodeState, type PathFault } from '../../proto/gen/objects.ts';
 import { NodeRole, PublishMode, type ServiceSpec } from '../../proto/gen/specs.ts';
-import { hasFeature } from '../store/levels.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -21,12 +20,12 @@ export interface BrokenPath extends Pick<PathFault, 'mtuBytes' | 'wasProven'> {
   readonly peer: NodeRow;
 }
 
-/** True for a node that tests its paths, once the cluster's level allows it. */
+/** True for a node that tests its paths. */
 export function provesPaths({ status }: NodeRow): boolean {
   const { capabilities = [], dataPathAddress = '' } = status.description ?? {};
   // Nodes on loopback share one network namespace, in which only one can have a tunnel.
   if (dataPathAddress === '' || dataPathAddress.startsWith('127.')) return false;
-  return capabilities.includes(Capability.paths) && capabilities.includes(Capability.overlay);
+  return capabilities.includes(Capability.overlay);
 }
 
 /** True when every node sends traffic to the tasks. */
@@ -161,7 +160,6 @@ function isSound(node: NodeRow): boolean {
 }
 
 function provingNodes(view: StoreView): readonly NodeRow[] {
-  if (!hasFeature(view, 'provenPaths')) return [];
   return view.nodes().filter((one) => one.status.state === NodeState.nodeReady && provesPaths(one));
 }
 

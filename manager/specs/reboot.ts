@@ -3,7 +3,6 @@ import { clusterLockMs, clusterLockName } from '../../common/pure/cluster-lock.t
 import { rebootLabel, keepVolumesLabel } from '../../common/pure/labels.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { NodeAvailability, type NodeSpec } from '../../proto/gen/specs.ts';
-import { hasFeature } from '../store/levels.ts';
 import { isDown } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { SecretRow } from '../store/tables/secrets.ts';
@@ -16,8 +15,8 @@ export function asksForReboot({ availability, labels }: NodeSpec): boolean {
 }
 
 /** True while the node is drained for a reboot. */
-export function isRebooting(view: StoreView, node: NodeRow | undefined): boolean {
-  return node !== undefined && asksForReboot(node.spec) && hasFeature(view, 'reboots');
+export function isRebooting(node: NodeRow | undefined): boolean {
+  return node !== undefined && asksForReboot(node.spec);
 }
 
 /** True in the first stage of that drain, in which the tasks that will wait for the node still run. */

@@ -1,4 +1,4 @@
-// Parses the labels of `RuleLabel`. A route with one of `LoginLabel` has rules too, which an older proxy lacks.
+// Parses the labels of `RuleLabel`. A route with one of `LoginLabel` has rules too.
 import {
   LoginLabel,
   serviceLabels,

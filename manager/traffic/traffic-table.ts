@@ -1,4 +1,3 @@
-import { Capability } from '../../common/pure/capabilities.ts';
 import type { NodeId, ServiceId } from '../../common/pure/ids.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
@@ -78,12 +77,8 @@ export class TrafficTable implements TrafficView {
     const gaps = new Map<NodeId, TrafficGap>();
     const starts: number[] = [];
     for (const { id, status } of view.nodes()) {
-      const lacks = (one: Capability): boolean =>
-        status.description?.capabilities.includes(one) === false;
-      // A node without `labels` serves no routes.
-      if (status.state === NodeState.nodeDown || lacks(Capability.labels)) continue;
-      const node = this.#nodes.get(id);
-      const coverage = lacks(Capability.traffic) ? 'old' : (node?.coverage(nowMs) ?? 'silent');
+      if (status.state === NodeState.nodeDown) continue;
+      const coverage = this.#nodes.get(id)?.coverage(nowMs) ?? 'silent';
       starts.push(typeof coverage === 'number' ? coverage : Infinity);
       if (typeof coverage !== 'number') gaps.set(id, coverage);
       else if (windowMs !== Infinity && coverage > nowMs - windowMs) gaps.set(id, 'recent');

@@ -60,10 +60,10 @@ export interface TrafficQuery {
 }
 
 /**
- * Why a node's figures are incomplete. `old`: its release sends none. `silent`: it has no session, no proxy or no route yet, or this manager
+ * Why a node's figures are incomplete. `silent`: it has no session, no proxy or no route yet, or this manager
  * does not hear its manager. `late`: a report that it announced is overdue. `recent`: its reports began or resumed within the window.
  */
-export type TrafficGap = 'old' | 'silent' | 'late' | 'recent';
+export type TrafficGap = 'silent' | 'late' | 'recent';
 
 export interface TrafficReading {
   /** While `isComplete` is false, the figures are only lower bounds, and zero does not mean idle. */

@@ -63,10 +63,10 @@ export interface RecentTraffic {
   readonly WindowSeconds: number;
   /** Newest first. */
   readonly Versions: readonly VersionTraffic[];
-  /** The nodes whose figures are incomplete: the node's release is `old`, it is `silent`, its report is `late`, or its reports are too `recent`. */
+  /** The nodes whose figures are incomplete: the node is `silent`, its report is `late`, or its reports are too `recent`. */
   readonly Gaps: readonly {
     readonly Node: string;
-    readonly Reason: 'old' | 'silent' | 'late' | 'recent';
+    readonly Reason: 'silent' | 'late' | 'recent';
   }[];
 }
 

@@ -182,7 +182,7 @@ export function isPlannedStop(view: StoreView, task: TaskRow, loss: NodeLoss | u
   if (loss === 'gone' || loss === 'down')
     return isFormerNode(view, task.nodeId) && !isJobSpec(task.revision.spec);
   if (loss !== 'drained') return loss === 'volume' || loss === 'reboot';
-  return isRebooting(view, view.node(task.nodeId)) && !isJobSpec(task.revision.spec);
+  return isRebooting(view.node(task.nodeId)) && !isJobSpec(task.revision.spec);
 }
 
 /** A job's task may complete while it is being stopped. Its waiting replacement must not run then. */

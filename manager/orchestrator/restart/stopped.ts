@@ -25,5 +25,5 @@ export function clearStoppedSlot(
 function staysStopped(view: StoreView, task: TaskRow): boolean {
   if (task.reportedState < TaskState.starting || !keepsContainer(view, task)) return false;
   const loss = nodeLoss(view, task);
-  return loss === undefined || loss === 'down' || isRebooting(view, view.node(task.nodeId));
+  return loss === undefined || loss === 'down' || isRebooting(view.node(task.nodeId));
 }

@@ -13,7 +13,7 @@ import {
 import type { StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import { deleteFacetOp, homeOf, putOp } from '../../store/ops.ts';
-import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
+import { isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readScale, readServiceSpec } from '../slot/drafts.ts';
@@ -22,7 +22,7 @@ import { isInProgress } from '../slot/update-state.ts';
 import { followCatchUp, type CatchUp } from './catch-up.ts';
 import { backlogOf, describeNeed, loadsOf, type LoadSources } from './loads.ts';
 import { judge, type Memory, type Verdict } from './policy.ts';
-import { cannotHold, timeAwake, wakeCause, type SleepScope } from './sleep.ts';
+import { timeAwake, wakeCause, type SleepScope } from './sleep.ts';
 
 /** How often a service is judged while its windows move on without a report. */
 const judgeEveryMs = 1_000;
@@ -49,9 +49,7 @@ export class ScaleDecider implements Decider {
     this.#sources = sources;
   }
 
-  keysOf(event: StoreEvent, view: StoreView): readonly string[] {
-    if (event.table === Table.nodes && event.after !== undefined && cannotHold(event.after))
-      return view.servicesWithRoutes().flatMap((row) => (isAsleep(row) ? serviceKey(row.id) : []));
+  keysOf(event: StoreEvent): readonly string[] {
     if (event.table !== Table.services) return [];
     const isChange =
       event.kind !== 'update' ||

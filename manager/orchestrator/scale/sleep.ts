@@ -1,10 +1,9 @@
 /** When a service with `shoal.scale.min=0` stops, and when it starts again. */
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
-import { NodeState, TaskState } from '../../../proto/gen/objects.ts';
+import { TaskState } from '../../../proto/gen/objects.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
 import type { DecideTime } from '../../store/decider.ts';
-import type { NodeRow, ServiceRow } from '../../store/rows.ts';
+import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import type { LoadSources } from './loads.ts';
@@ -21,16 +20,6 @@ export interface SleepScope extends DecideTime, Pick<LoadSources, 'traffic' | 'c
   readonly idleMs: number;
 }
 
-/** True for a node that serves routes, and would answer 503 for a sleeping service. */
-export function cannotHold({ status }: NodeRow): boolean {
-  const capabilities = status.description?.capabilities ?? [];
-  return (
-    status.state !== NodeState.nodeDown &&
-    capabilities.includes(Capability.labels) &&
-    !capabilities.includes(Capability.heldRequests)
-  );
-}
-
 /** True for a service that scales to zero, and that other containers may call by its name. */
 export function maySleepOnCallers({ current: { spec } }: ServiceRow): boolean {
   return spec.scaling?.min === 0 && (spec.task?.networks.length ?? 0) > 0;
@@ -41,10 +30,9 @@ export function wakeCause(scope: SleepScope): string | undefined {
   const { traffic, view, service, idleMs, nowMs } = scope;
   const query = { serviceId: service.id, nowMs, windowMs: burstWindowMs };
   const { sum, lastActiveMs = -Infinity } = traffic.read(view, query);
-  if (sum.inFlight + sum.webSockets + sum.meanInFlight > 0 && nowMs - lastActiveMs < idleMs)
-    return reasonAs('wake', 'by a request');
-  return view.nodes().some(cannotHold)
-    ? reasonAs('scale', 0, 1, 'a node of an older release cannot wake it')
+  const hasRequests = sum.inFlight + sum.webSockets + sum.meanInFlight > 0;
+  return hasRequests && nowMs - lastActiveMs < idleMs
+    ? reasonAs('wake', 'by a request')
     : undefined;
 }
 
@@ -65,8 +53,7 @@ export function timeAwake(scope: SleepScope): { readonly restMs: number; readonl
   const isUpdating =
     isInProgress(service.lifecycle) ||
     running.some(({ revision }) => !isSameVersion(revision.spec, service.current.spec));
-  if (oldest === undefined || isUpdating || view.nodes().some(cannotHold))
-    return { restMs: idleMs, nodeId: '' };
+  if (oldest === undefined || isUpdating) return { restMs: idleMs, nodeId: '' };
   const quietMs = Math.min(
     nowMs - Math.max(completeSinceMs, lastActiveMs),
     clusterMs - Math.max(upSinceMs(oldest), service.current.writtenAtMs),

@@ -82,7 +82,7 @@ export function readServiceSpec(serviceId: string, service: ServiceRow | undefin
   );
 }
 
-/** Precondition: the autoscaler has not changed the service's count. It needs the level of autoscaling. */
+/** Precondition: the autoscaler has not changed the service's count. */
 export function readScale({ id, scaleVersion }: ServiceRow): Read {
   return readOf({ table: Table.services, key: id, facet: Facet.scale }, scaleVersion);
 }

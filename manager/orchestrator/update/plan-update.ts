@@ -4,7 +4,6 @@ import { allocationHold } from '../../allocator/allocation-hold.ts';
 import { openCanary } from '../../specs/open-canary.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { updateHold, type Hold } from '../../specs/dependencies.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
@@ -104,7 +103,7 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
   const image = isDue ? input.images?.ofUpdate(view, service) : undefined;
   if (image?.hasFailed === true) {
     const settings = settingsOf(view, service.current.spec, status);
-    const imageFault = hasFeature(view, 'statusCodes') ? image.text : '';
+    const imageFault = image.text;
     const work = { ...input, before, status: { ...status, imageFault }, slots, hold: undefined };
     return giveUp(work, { settings, cause: `because ${image.text}` }, now);
   }
@@ -117,7 +116,7 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
       nodeHold(view, service))
     : undefined;
   const noted = input.judge?.noted(status, slots.some(hasOldTask)) ?? status;
-  return proceed({ ...input, before, status: withHold(view, noted, hold), slots, hold }, now);
+  return proceed({ ...input, before, status: withHold(noted, hold), slots, hold }, now);
 }
 
 const nothing: UpdatePlan = {
@@ -298,8 +297,7 @@ function giveUp(
   now: DecideTime,
 ): UpdatePlan {
   const { view, service } = work;
-  const failedTaskId = hasFeature(view, 'statusCodes') ? taskId : '';
-  const status = { ...(work.judge?.tallied(work.status) ?? work.status), failedTaskId };
+  const status = { ...(work.judge?.tallied(work.status) ?? work.status), failedTaskId: taskId };
   const target =
     settings.failureAction === UpdateFailureAction.updateRollback
       ? (view.specRevision(service.id, status.rollbackVersion) ?? service.previous)

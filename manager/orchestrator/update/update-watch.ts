@@ -17,7 +17,6 @@ import { mayMigrate } from '../../lifecycle/tie.ts';
 import { isServing } from '../../specs/serving.ts';
 import { maxErrorsDefault } from '../../specs/rollout-labels.ts';
 import type { DecideTime } from '../../store/decider.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
@@ -134,8 +133,7 @@ export class UpdateWatch {
       (sum, { inFlight, newlyStalled }) => sum + Math.min(inFlight, Math.round(newlyStalled)),
       0,
     );
-    const isCounted = traffic.fault !== '' && hasFeature(this.#view, 'clientVerdicts');
-    const unanswered = tally.unanswered + (isCounted ? lost : 0);
+    const unanswered = tally.unanswered + (traffic.fault === '' ? 0 : lost);
     return { ...status, traffic: { ...traffic, tally: { ...tally, unanswered } } };
   }
 
@@ -190,8 +188,7 @@ export class UpdateWatch {
     return (
       this.#calmMs >= recentMs &&
       servedIn(this.#fresh(status, Infinity)) < 0.5 &&
-      this.#read(trafficWindowMsMax).sum.requests < quietBelow &&
-      hasFeature(this.#view, 'clientVerdicts')
+      this.#read(trafficWindowMsMax).sum.requests < quietBelow
     );
   }
 
@@ -325,10 +322,8 @@ export class UpdateWatch {
     return newRequestTally({
       served: Math.max(0, Math.round(requests - errors - abandoned)),
       failed: Math.round(errors),
-      ...(hasFeature(this.#view, 'clientVerdicts') && {
-        unanswered: Math.round(abandoned),
-        clientErrors: Math.round(clientErrors),
-      }),
+      unanswered: Math.round(abandoned),
+      clientErrors: Math.round(clientErrors),
     });
   }
 

@@ -18,7 +18,6 @@ import { Sender, type SenderParts } from './sender.ts';
 import { currentRow, stateWrite } from './state.ts';
 import { newVerdicts } from './verdicts.ts';
 import { groupProblems } from '../../../proto/http/problem-groups.ts';
-import { hasFeature } from '../../store/levels.ts';
 
 const pollMs = 5000;
 /** While a queue is this large, changes wait and become one later message. */
@@ -106,11 +105,7 @@ export class Notifications {
     const { notifier, tracker, warnings } = served;
     const before = currentRow(proposer.view, notifier);
     if (before === undefined) return;
-    // Below that level, the state cannot record which entries must begin again if they overrun.
-    const isUnmarked = before.spec.type === 'json' && !hasFeature(proposer.view, 'problemCauses');
-    const problems = selectProblems(proposer.view, before, listed).map((one) =>
-      isUnmarked ? { ...one, Maintenance: undefined } : one,
-    );
+    const problems = selectProblems(proposer.view, before, listed);
     const time = { nowMs: clock.nowMs(), wallMs: this.#writer.nowMs };
     const due = tracker.observe(before, problems, time);
     const further = warnings.observe(before, problems, time.nowMs);
@@ -134,13 +129,7 @@ export class Notifications {
           : stillOpen(changes.stored, problems);
       if ([began, changes.ended, ...Object.values(news)].flat().length + lost === 0)
         return undefined;
-      const next = {
-        ...stored,
-        problems: hasFeature(view, 'problemCauses')
-          ? changes.stored
-          : changes.stored.map((one) => ({ ...one, causedBy: '' })),
-        lost: state.lost - lost,
-      };
+      const next = { ...stored, problems: changes.stored, lost: state.lost - lost };
       const ended = changes.ended.filter(
         ({ id }) => wants(spec, 'recoveries') && (spec.type === 'json' || !isEvent(id)),
       );

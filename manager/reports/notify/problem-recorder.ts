@@ -7,7 +7,6 @@ import type { Problem } from '../../../proto/http/problems.ts';
 import { hasQuorum } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
 import { stackOf } from '../../specs/stack.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { createOp, deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import { incidentKeys, type IncidentRow } from '../../store/tables/incidents.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -42,11 +41,11 @@ export class ProblemRecorder {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, proposer } = this.#parts;
+    const { clock } = this.#parts;
     for (let pauseMs = settleMs - pollMs; ;) {
       await clock.sleep(pauseMs, signal);
       const startMs = clock.nowMs();
-      const problems = hasFeature(proposer.view, 'incidents') && (await listProblems(this.#parts));
+      const problems = await listProblems(this.#parts);
       pauseMs = Math.min(pollMsMax, Math.max(pollMs, pauseFactor * (clock.nowMs() - startMs)));
       if (problems) await this.#record(problems, signal);
     }

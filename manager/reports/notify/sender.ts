@@ -150,7 +150,7 @@ export class Sender {
     const { clock, sendWebhook, sendMail } = this.#parts;
     const spec = (await hasQuorum(this.#parts, signal)) ? this.#row?.spec : undefined;
     if (spec === undefined) return undefined;
-    // This also covers the messages that an older leader has queued.
+    // The stored queue may hold messages in which an earlier release has quoted a task's output.
     const shown = { ...message, json: withoutOutput(message.json) };
     const durationMs = spec.type === 'email' ? mailMs : requestMs;
     const result = await withDeadline({ clock, durationMs, signal }, async (inner) => {

@@ -1,5 +1,4 @@
 // The state of each floating address, from the nodes' reports.
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { newFloatingReport, NodeState, type FloatingReport } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, type FloatingAddress } from '../../../proto/gen/specs.ts';
 import type { AddressNode, FloatingAddressInfo } from '../../../proto/http/addresses.ts';
@@ -66,10 +65,7 @@ export function addressInfo(
 /** Why the managers cannot ask the node about an address, or empty. */
 export function whyAbsent({ status }: NodeRow): string {
   if (status.state === NodeState.nodeDown) return 'it is down';
-  if (status.description === undefined) return 'it has not connected yet';
-  return status.description.capabilities.includes(Capability.floating)
-    ? ''
-    : 'it runs an older release of Shoal';
+  return status.description === undefined ? 'it has not connected yet' : '';
 }
 
 function candidatesOf(view: StoreView, spec: FloatingAddress, nowMs: number): Candidate[] {

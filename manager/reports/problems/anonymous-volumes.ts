@@ -1,7 +1,7 @@
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
-import { imageVolumesOfTask, droppedVolumesOf, unkeptPathsOf } from '../../volumes/rules/slots.ts';
+import { imageVolumesOfTask, droppedVolumesOf } from '../../volumes/rules/slots.ts';
 import { servicesOfStack } from '../../specs/stack.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
@@ -12,38 +12,20 @@ import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { lastPlaced } from '../../specs/succession.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 
-/** How long data that a task from before level 4 has left behind stays a problem. */
+/** How long data that a replaced task has left behind stays a problem. */
 const abandonedShownMs = 86_400_000;
 
-/** Services of releases whose image declares a volume that an older node or manager cannot keep, or no longer declares one that has data. */
+/** Services of releases that run without the data of a volume that only an image declares. */
 export function* anonymousVolumeFindings({
   view,
   nowMs,
 }: ProblemSources): Steps<readonly Finding[]> {
   const found = yield* mapInSteps(view.rows(Table.stacks), ({ id }) =>
     servicesOfStack(view, id).flatMap(
-      (service) =>
-        findingOf(view, service) ??
-        droppedData(view, service) ??
-        abandonedData(view, service, nowMs) ??
-        [],
+      (service) => droppedData(view, service) ?? abandonedData(view, service, nowMs) ?? [],
     ),
   );
   return found.flat();
-}
-
-function findingOf(view: StoreView, service: ServiceRow): Finding | undefined {
-  const { name } = service.current.spec;
-  const unkept = unkeptPathsOf(view, service);
-  return (
-    unkept && {
-      kind: 'volume-anonymous',
-      subject: { Type: 'service', ID: service.id, Name: name },
-      cause: `service ${name} mounts nothing at ${unkept.paths}, where its image keeps data: each new task starts without that data`,
-      remedy: `upgrade all managers and the service's nodes, which then keep the data`,
-      sinceMs: unkept.sinceMs,
-    }
-  );
 }
 
 /** An update outside a release asks no question, and accepted leftovers still take up space. */
@@ -63,7 +45,7 @@ function droppedData(view: StoreView, { id, current }: ServiceRow): Finding | un
   );
 }
 
-/** A leader of 0.3.0 replaces a task without its anonymous volumes, also if a slow upgrade has made its node count as down. */
+/** Reads stored tasks: 0.3.0 replaced a task without its anonymous volumes, also if its node was only stopped for an upgrade. */
 function abandonedData(
   view: StoreView,
   { id, current }: ServiceRow,

@@ -66,7 +66,7 @@ function crashesOf(task: TaskRow): readonly Crash[] {
   return [...inPlace, ...final];
 }
 
-/** An older node marks no interruption. It reports the containers that it has lost, after their tasks were replaced. */
+/** A node reports the containers that it has lost after their tasks were replaced, and not every such task is marked as interrupted. */
 function diedWithNode({ task, atMs }: Crash, tasks: readonly TaskRow[]): boolean {
   const isSuccessor = (other: TaskRow): boolean =>
     isSameSlot(task, other) && other.createdAtMs > task.createdAtMs && other.createdAtMs < atMs;

@@ -1,6 +1,5 @@
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { whyNotStandby } from '../../volumes/placement/standby-node.ts';
 import { copyOn, homeNode, nodeName } from '../../volumes/rules/copies.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
@@ -13,7 +12,7 @@ import { managersMin } from '../../volumes/placement/pair-offer.ts';
 /** Volumes whose services stop with their home, in a cluster that could give them a standby. */
 export function oneNodeRisks({ view, volumes }: RiskSources): readonly RiskFinding[] {
   const managers = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
-  if (!hasFeature(view, 'standbys') || managers.length < managersMin) return [];
+  if (managers.length < managersMin) return [];
   const able = view.nodes().filter((node) => whyNoCopy(view, node, 0) === undefined);
   return volumes.flatMap((one) => {
     const { volume, services } = one;

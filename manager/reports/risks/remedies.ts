@@ -1,7 +1,6 @@
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { backupRepository } from '../../volumes/rules/backups.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 
@@ -11,10 +10,9 @@ export const yourStorage = 'with your bucket and its keys';
 
 /** Says how to give the volumes and the cluster a schedule. */
 export function scheduleRemedy(view: StoreView): string {
-  const run = hasFeature(view, 'risks') ? 'run' : 'upgrade all managers, then run';
   return backupRepository(view) === undefined
-    ? `${run} "${setLocation} --schedule '${nightly}' --keep 7d,4w,6m" ${yourStorage}`
-    : `${run} "shoal volume repository set --schedule '${nightly}'"`;
+    ? `run "${setLocation} --schedule '${nightly}' --keep 7d,4w,6m" ${yourStorage}`
+    : `run "shoal volume repository set --schedule '${nightly}'"`;
 }
 
 /** Names the service in its project. Undefined unless `shoal deploy` made it, which would undo a `service update`. */

@@ -1,4 +1,4 @@
-// Where a stack token reaches beyond its stacks without a grant, through what an admin or an older release has deployed.
+// Where a stack token reaches beyond its stacks without a grant, through what an admin has deployed or an earlier release has stored.
 import { AddressRanges } from '../../../common/pure/address-ranges.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { isGranted, isInScope, type GrantKind } from '../../../common/pure/stack-scope.ts';

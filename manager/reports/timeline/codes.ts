@@ -26,7 +26,7 @@ export const entryCodes = {
   'task-out-of-memory': 'a container, or a process in it, was killed for lack of memory',
   'task-rejected': 'a node rejected tasks',
   'task-restart':
-    'a container was restarted, or a new task took over from one that had failed. On older nodes, also a wait for a restart',
+    'a container was restarted, or a new task took over from one that had failed. In entries stored before 0.7.0, also a wait for a restart',
   'task-access': 'a user asked for an exec, a copy, a kill or a port forward',
   'release-start': 'a release started',
   'release-progress': 'a release ended, or took another step',

@@ -14,7 +14,7 @@ import { isSameSpec, keyChanges, nodeChanges } from './spec-changes.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';
 
 // The timeline stores ids and the names of facets, but no values. Facts that the store overwrites or deletes are therefore written into
-// the change set's reason, as `action: detail`. Older releases wrote only the action.
+// the change set's reason, as `action: detail`. Earlier releases stored only the action.
 
 /** Bounds what one record adds to the timeline. */
 const detailLengthMax = 200;

@@ -177,7 +177,7 @@ const byForm: Readonly<Record<FormOf<'change'>, Template>> = {
   sameLabels: [''],
   secretUpdate: ['secret {secrets} was updated: {1}', 'secret-update'],
   configUpdate: ['config {configs} was updated: {1}', 'config-update'],
-  // Older releases do not record whether the labels changed.
+  // Entries that earlier releases have stored do not say whether the labels changed.
   secretSaved: ['secret {secrets} was saved again', 'secret-update'],
   configSaved: ['config {configs} was saved again', 'config-update'],
   sameRelease: [

@@ -137,7 +137,7 @@ function stepCode(action: string, step: Step): EntryCode {
 
 /**
  * Of a task's status reports, the store remembers the one that made it run and its last one.
- * Crashes and restarts have records of their own, unless the task's node is older than 0.7.0.
+ * Crashes and restarts have records of their own, except those that were stored before 0.7.0.
  */
 export function reportFacts(history: History, record: TimelineRecord): readonly TaskFact[] {
   const { line, clusterMs, rows } = record;

@@ -1,4 +1,3 @@
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { EnginePlugin } from '../../../proto/gen/objects.ts';
@@ -21,16 +20,16 @@ export function neededPlugins(view: StoreView, spec: TaskSpec): readonly Plugin[
 }
 
 /**
- * Filter that accepts nodes whose engine has every driver that the task needs. A node with a
- * missing or incomplete plugin list passes, and its engine decides.
+ * Filter that accepts nodes whose engine has every driver that the task needs. A node without
+ * a plugin list passes, and its engine decides.
  */
 export const pluginsFilter: Filter = {
   kind: 'plugins',
   isDynamic: false,
   check: ({ plugins }, { row }) => {
     if (plugins.length === 0) return true;
-    const { plugins: own = [], capabilities = [] } = row.status.description ?? {};
-    if (own.length === 0 || !capabilities.includes(Capability.plugins)) return true;
+    const own = row.status.description?.plugins ?? [];
+    if (own.length === 0) return true;
     return plugins.every((needed) => own.some((plugin) => provides(plugin, needed)));
   },
   explain: (nodes) => `missing plugin on ${countNodes(nodes)}`,

@@ -12,7 +12,7 @@ import { protectedMounts } from './borrowed-databases.ts';
 import { borrowedMounts, borrowsVolumes, isLent } from './borrowed.ts';
 import { readVolume, setHome } from './changes.ts';
 import { copiesOf } from './copies.ts';
-import { hashesOf, pendingSeed } from './file-trees.ts';
+import { pendingSeed } from './file-trees.ts';
 import { boundUses, usesOfTask } from './mounts.ts';
 import { disposablePaths, keepsSlots } from './slots.ts';
 import { activeStandby } from './standby/pairs.ts';
@@ -48,12 +48,6 @@ export function volumesToSeed(view: StoreView, task: TaskRow): string[] {
     .map(({ name }) => name)
     .filter((name) => pendingSeed(view, name) !== undefined)
     .filter((name) => (volumeRow(view, name)?.home.nodeId ?? task.nodeId) === task.nodeId);
-}
-
-/** True when a node must write file trees for the spec's tasks. */
-export function needsFileTrees(view: StoreView, spec: ServiceSpec): boolean {
-  const { mounts = [] } = spec.task?.container ?? {};
-  return hashesOf(spec).length > 0 || mounts.some(({ source }) => pendingSeed(view, source));
 }
 
 /** The mounts that `volumes_from` adds to the spec; undefined if it borrows none. */

@@ -148,7 +148,7 @@ function bestNode(
         (task) => task.reportedState < TaskState.starting && !isHealthy(view.node(task.nodeId)),
       );
   const isLost = (node: NodeRow): boolean =>
-    haveDied(view, node, tasks) ||
+    haveDied(node, tasks) ||
     (awaitsEngine(node.status) && !tasks.some(({ nodeId }) => nodeId === node.id));
   let unreached: ReadonlySet<string> | undefined;
   const scores: readonly Score[] = [

@@ -13,6 +13,7 @@ import { ControlApi } from '../../../manager/controlapi/control-api.ts';
 import { nodeHttpsPlatform } from '../../../manager/https/platform/node-https-platform.ts';
 import type { HttpsPlatform, Lego } from '../../../manager/https/port.ts';
 import { RouteCertificates } from '../../../manager/https/route-certificates.ts';
+import { newestLevel } from '../../../manager/store/levels.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { newProxyCertificates } from '../../../proto/gen/node.ts';
 import * as objects from '../../../proto/gen/objects.ts';
@@ -103,12 +104,12 @@ export class HttpsRig implements AsyncDisposable {
   });
   readonly api = new ControlApi({ ...this.#control.parts, certificates: this.#certificates });
 
-  constructor(level = 2) {
+  constructor() {
     this.#control.ids = Array.from({ length: 20 }, (_, index) => `id${index + 10}`);
     const cluster = objects.newCluster({
       id: 'c1',
       spec: specs.newClusterSpec({ name: 'default' }),
-      lifecycle: objects.newClusterLifecycle({ level }),
+      lifecycle: objects.newClusterLifecycle({ level: newestLevel }),
     });
     this.proposer.fixture.change({ ops: [createOp({ kind: 'cluster', value: cluster })] });
     this.#control.addIngress();

@@ -91,8 +91,8 @@ test.each([
 
 test('a single candidate is not called safe', async () => {
   const { rig, add, problems } = setUp();
-  rig.nodeDescription('n2', { capabilities: [], floating: [] });
-  expect(await add()).toMatch(/Warning: only n1 .*n2: it runs an older release/);
+  rig.nodeState('n2', NodeState.nodeDown);
+  expect(await add()).toMatch(/Warning: only n1 .*n2: it is down/);
   expect(problems()).toContain('address-at-risk');
 });
 

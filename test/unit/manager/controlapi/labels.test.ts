@@ -2,7 +2,6 @@
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
 import { knownLabels } from '../../../../common/pure/labels.ts';
-import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
 import { featureLevel } from '../../../../manager/store/levels.ts';
 import { admit } from '../../../lib/manager/admission.ts';
 import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
@@ -19,7 +18,7 @@ In a stack file, put them under \`deploy.labels\`. A label belongs on a service 
 
 Each name links to the page that explains the label. \`shoal deploy\` chooses [other defaults](x-shoal.md) for some of them. A duration has the same forms as on [the command line](cli.md).
 
-The last column matters only while some nodes run an older release. It gives the [cluster level](../guides/upgrading.md) that the label needs. A service with such a label runs only on nodes that announce the capability \`labels\`, and also the capability that the column names. Below level 4, a duration cannot have days or weeks, and the period of a rate limit must be a whole number with one unit.
+The last column matters only while some nodes run an older release. It gives the [cluster level](../guides/upgrading.md) that the label needs. Below level 4, a duration cannot have days or weeks, and the period of a rate limit must be a whole number with one unit.
 
 | label | values | default | a change replaces tasks | level |
 |---|---|---|---|---|
@@ -27,16 +26,13 @@ The last column matters only while some nodes run an older release. It gives the
 
 const code = (text) => `\`${text}\``;
 
-function renderRow({ name, page, on = 'service', values, feature, capability, ...label }) {
+function renderRow({ name, page, on = 'service', values, feature, ...label }) {
   const cells = [
     `[${code(name)}](${posix.relative('/reference', `/guides/${page}`)})${on === 'service' ? '' : ` (${on})`}`,
     typeof values === 'string' ? values : values.map(code).join(', '),
     label.default === undefined ? '' : code(label.default),
     label.replacesTasks ?? 'no',
-    [
-      featureLevel[feature],
-      ...(capability && on.startsWith('service') ? [code(capability)] : []),
-    ].join(', '),
+    featureLevel[feature],
   ];
   return `| ${cells.join(' | ')} |\n`;
 }
@@ -66,7 +62,6 @@ test.each([
 
   expect(rig.change('db', options)).toEqual(plan.result);
   expect(rig.serviceNamed('db').current.spec).toEqual(plan.spec);
-  const { capability = [], replacesTasks } = knownLabels.find((label) => label.name === name);
-  expect(neededCapabilities(rig.view, plan.spec)).toEqual([capability, 'labels'].flat());
+  const { replacesTasks } = knownLabels.find((label) => label.name === name);
   expect(taskIds().some((id) => id !== first)).toBe(replacesTasks === 'yes');
 });

@@ -15,7 +15,6 @@ import {
   wantChange,
 } from '../../../../manager/trees/tree-changes.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
-import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
 import { privilegedSetting } from '../../../../manager/specs/privileged.ts';
 import { newSeed, Table } from '../../../../proto/gen/objects.ts';
 import { fixedEntropy, testCipher } from '../../../lib/manager/consensus.ts';
@@ -57,7 +56,6 @@ describe('the label shoal.files', () => {
       { hash: one, target: '/etc/a,b%', writable: false },
       { hash: one, target: '/m0', writable: true },
     ]);
-    expect(neededCapabilities(rig.view, spec)).toContain('file-trees');
   });
 
   test.each([
@@ -150,9 +148,6 @@ describe('a seed', () => {
     rig.copy(rig.live('db').nodeId, 'data', { empty: true });
     apply(seedChange(rig.view, two, seed));
     expect(rig.view.rows(Table.fileTrees).map(({ spec }) => spec.seeds.length)).toEqual([0, 1]);
-    expect(neededCapabilities(rig.view, rig.serviceNamed('db').current.spec)).toContain(
-      'file-trees',
-    );
     expect(assignmentOf(rig.view, rig.live('db')).volumesToSeed).toEqual(['data']);
     apply(endSeedChange(rig.view, 'data'));
     expect(assignmentOf(rig.view, rig.live('db')).volumesToSeed).toEqual([]);

@@ -161,7 +161,7 @@ describe('shoal.http.tls=secret:NAME', () => {
   });
 
   test('is the only source of a certificate for the default route', async () => {
-    await using rig = new HttpsRig(4);
+    await using rig = new HttpsRig();
     await addSecret(rig, 'pem', shop.chainPem + shop.keyPem);
     await rig.create('shop', 'shop.test,*', 'secret:pem');
     expect(await rig.served('*')).toBe(shop.chainPem);

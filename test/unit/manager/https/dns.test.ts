@@ -3,7 +3,6 @@ import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 import { legoError } from '../../../../manager/https/lego-output.ts';
-import { newestLevel } from '../../../../manager/store/levels.ts';
 import { newDnsProvider } from '../../../../proto/gen/objects.ts';
 import { FakeAcme } from '../../../lib/fakes/fake-acme.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
@@ -13,7 +12,7 @@ import { markRehearsal } from '../../../lib/manager/rehearsal.ts';
 let rig: HttpsRig;
 let ca: FakeAcme;
 beforeEach(async () => {
-  rig = new HttpsRig(newestLevel);
+  rig = new HttpsRig();
   ca = await FakeAcme.serve(rig);
 });
 afterEach(() => rig[Symbol.asyncDispose]());

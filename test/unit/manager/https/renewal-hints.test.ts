@@ -6,7 +6,6 @@ import { afterEach, expect, test } from 'vitest';
 import { X509Signer } from '../../../../manager/ca/signer/x509-signer.ts';
 import { nodeHttpsPlatform } from '../../../../manager/https/platform/node-https-platform.ts';
 import { certificateFindings } from '../../../../manager/reports/problems/certificates.ts';
-import { newestLevel } from '../../../../manager/store/levels.ts';
 import { newSecretSpec } from '../../../../proto/gen/specs.ts';
 import { acmeResponse, FakeAcme } from '../../../lib/fakes/fake-acme.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
@@ -22,8 +21,8 @@ function windowOf(startDay: number, endDay: number, headers = {}) {
   return acmeResponse({ suggestedWindow: { start, end } }, 200, headers);
 }
 
-async function issue(fields: Partial<FakeAcme>, { level = newestLevel, byDns = false } = {}) {
-  rig = new HttpsRig(level);
+async function issue(fields: Partial<FakeAcme>, { byDns = false } = {}) {
+  rig = new HttpsRig();
   const ca = Object.assign(await FakeAcme.serve(rig), fields);
   if (byDns) await rig.setProvider('shop.test');
   await rig.create('shop', 'shop.test', 'auto');
@@ -101,12 +100,6 @@ test.each([
     await setTimeout(20);
     expect(ca.asked).toHaveLength(index + 1);
   }
-});
-
-test('asks for no hint while an older manager could not store it', async () => {
-  const { ca } = await issue({ hint: windowOf(1, 2) }, { level: 3 });
-  await setTimeout(20);
-  expect([ca.asked, daysToRenewal()]).toEqual([[], 60]);
 });
 
 test('a six-day certificate is renewed at half its life, and is no problem while it is healthy', async () => {

@@ -1,5 +1,4 @@
 // Autoscaling through the whole control loop on virtual time, from the nodes' traffic reports to the tasks.
-import { Capability } from '../../../../common/pure/capabilities.ts';
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { conditionOf } from '../../../../manager/releases/condition.ts';
 import { FailingRoutes } from '../../../../manager/traffic/failing-routes.ts';
@@ -302,7 +301,6 @@ describe('limits', () => {
 
 describe('scale to zero', () => {
   const nap = { min: 0, max: 1, idle: '30s' };
-  const older = { description: { capabilities: [Capability.labels, Capability.traffic] } };
   const live = (bench) => bench.rig.tasks('web').filter(isLive);
 
   test('sleeps after the idle time, without a problem or a timer, and wakes on its last node', async () => {
@@ -398,17 +396,6 @@ describe('scale to zero', () => {
     bench.rig.nodeDescription(nodeId, { volumes: newVolumeInventory({ databases }) });
     await bench.load(60, 0);
     expect(bench.counts).toEqual([1]);
-  });
-
-  test('wakes and stays awake for a node that cannot hold requests', async () => {
-    const bench = await Rig.start(nap);
-    await bench.load(40, 0);
-    bench.rig.node('n3', older);
-    bench.reporters.push('n3');
-    await bench.load(1, 0);
-    expect(bench.counts).toEqual([1, 0, 1]);
-    await bench.load(100, 0);
-    expect(bench.counts).toEqual([1, 0, 1]);
   });
 
   test('an update wakes it, and a task that does not start keeps it awake', async () => {

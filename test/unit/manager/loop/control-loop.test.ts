@@ -3,16 +3,17 @@
 import { describe, expect, test } from 'vitest';
 import { actorName } from '../../../../common/ports/identity.ts';
 import { noDecision, type Decider } from '../../../../manager/store/decider.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { taskError } from '../../../../manager/store/task-state.ts';
 import {
   newCluster,
   newClusterLifecycle,
-  newNodeTunnel,
+  newServiceEndpoint,
   NodeState,
   TaskState,
 } from '../../../../proto/gen/objects.ts';
-import { NodeAvailability } from '../../../../proto/gen/specs.ts';
+import { newPortConfig, NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { newWorld } from '../../../lib/deciders/decider-history.ts';
 import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 import { allDeciders, LoopBench } from '../../../lib/manager/loop-bench.ts';
@@ -117,27 +118,27 @@ describe('one leadership', () => {
 
   test('a set above the level of the cluster waits until the level rises', async () => {
     const bench = new LoopBench();
-    bench.rig.node('n1');
-    const value = newNodeTunnel({ address: '10.255.0.1/16' });
-    const ops = [putValue('n1', { kind: 'nodeTunnel', value })];
+    bench.rig.service('web', parseServiceSpec(new Map()));
+    const value = newServiceEndpoint({ ports: [newPortConfig({ admitsContainers: true })] });
+    const ops = [putValue('web', { kind: 'serviceEndpoint', value })];
     let calls = 0;
-    const tunnels: Decider = {
-      name: 'tunnels',
+    const ports: Decider = {
+      name: 'ports',
       derivedIndex: undefined,
       keysOf: () => [],
       allKeys: () => [['cluster']],
       decide: () => {
         calls += 1;
-        return { ...noDecision, sets: [{ reason: 'tunnel', reads: [], claims: [], ops }] };
+        return { ...noDecision, sets: [{ reason: 'ports', reads: [], claims: [], ops }] };
       },
     };
-    bench.lead([tunnels]);
+    bench.lead([ports]);
     await bench.clock.advance(20_000);
     expect([calls, bench.proposer.sets.length]).toEqual([1, 0]);
-    const cluster = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level: 2 }) });
+    const cluster = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level: newestLevel }) });
     bench.rig.fixture.change({ ops: [createOp({ kind: 'cluster', value: cluster })] });
     await bench.clock.advance(100);
-    expect(bench.rig.view.nodes()[0]?.tunnel).toEqual(value);
+    expect(bench.rig.view.services()[0]?.endpoint).toEqual(value);
     await bench.stop();
   });
 

@@ -1,11 +1,9 @@
 import { describe, expect, test } from 'vitest';
 
-import { DaemonError } from '../../../../cli/commands/context.ts';
 import * as cli from '../../../../cli/commands/encryption/encryption.ts';
-import { runInit } from '../../../../cli/commands/swarm/init.ts';
 import { Capability } from '../../../../common/pure/capabilities.ts';
 import { runSteps } from '../../../../common/pure/steps.ts';
-import { isSamePeer, topologyFor } from '../../../../manager/agents/dispatcher/topology.ts';
+import { topologyFor } from '../../../../manager/agents/dispatcher/topology.ts';
 import { recoverySet } from '../../../../manager/bootstrap/recovery.ts';
 import { updateClusterChange } from '../../../../manager/controlapi/cluster/cluster.ts';
 import { requireCanEncrypt } from '../../../../manager/mesh/join.ts';
@@ -28,9 +26,7 @@ import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const { signal } = context;
-const without = (name) => Object.values(Capability).filter((one) => one !== name);
-const older = { capabilities: without('mesh'), mesh: undefined };
-const noTools = { capabilities: without('encryption'), encryptionError: 'wg is not installed' };
+const noTools = { capabilities: [Capability.overlay], encryptionError: 'wg is not installed' };
 
 /** Three nodes that follow the topology, one each second, and the CLI. The leader changes every second. */
 class Rig extends ReleasesRig {
@@ -139,7 +135,6 @@ describe('encryption on', () => {
   });
 
   test.each([
-    ['runs an older release', (rig) => rig.nodeDescription('n2', older)],
     ['cannot use WireGuard (wg is not installed)', (rig) => rig.nodeDescription('n2', noTools)],
     ['is down', (rig) => rig.kill('n2')],
   ])('is refused if a node %s', async (cause, spoil) => {
@@ -260,14 +255,13 @@ describe('an encrypted cluster', () => {
   test('admits only nodes that can encrypt', async () => {
     const { view } = await encrypted();
     const join = (fields) => () => requireCanEncrypt(view, newJoinRequest(fields));
-    expect(join({})).toThrow('older release of Shoal: upgrade it');
     expect(join({ encryptionError: 'no wg' })).toThrow('cannot use WireGuard (no wg)');
     expect(join({ canEncrypt: true })).not.toThrow();
   });
 
-  test.each([older, noTools])('names a node that cannot, and gives it no task', async (change) => {
+  test('names a node that cannot, and gives it no task', async () => {
     const rig = await encrypted();
-    rig.nodeDescription('n2', change);
+    rig.nodeDescription('n2', noTools);
     await rig.deploy({ web: { deploy: { replicas: 6 } } });
     const nodes = new Set(Array.from(rig.view.tasks(), ({ nodeId }) => nodeId));
     expect([nodes, await rig.state()]).toEqual([new Set(['n1', 'n3']), 'degraded']);
@@ -281,29 +275,10 @@ describe('an encrypted cluster', () => {
     rig.nodeDescription('n2', { mesh: { ...mesh, error: 'port in use' } });
     expect(rig.problems()).toEqual([expect.stringContaining('its tunnels (port in use)')]);
   });
-
-  test('gives a downgraded node no peers', async () => {
-    const rig = await encrypted();
-    const before = rig.view.node('n2');
-    rig.nodeDescription('n2', older);
-    const peersOf = (id) => topologyFor(rig.view, id).peers.map(({ nodeId }) => nodeId);
-    expect([peersOf('n1'), peersOf('n2')]).toEqual([['n1', 'n3'], ['n2']]);
-    expect(isSamePeer(before, rig.view.node('n2'))).toBe(false);
-  });
 });
 
 test('clear traffic between private addresses is no risk', () => {
   const rig = new Rig();
   for (const n of [1, 2, 3]) rig.nodeDescription(`n${n}`, { dataPathAddress: `100.64.0.${n}` });
   expect(rig.risk()).toBeUndefined();
-});
-
-test('init --encrypt starts no swarm on an older daemon', async () => {
-  const paths = [];
-  const call = async ({ path }) => {
-    paths.push(path);
-    throw new DaemonError(404, 'page not found');
-  };
-  await expect(runInit({ api: { call } }, { encrypt: true }, signal)).rejects.toThrow('upgrade');
-  expect(paths).toEqual(['/shoal/encryption']);
 });

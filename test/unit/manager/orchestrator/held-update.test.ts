@@ -7,18 +7,15 @@ import {
 } from '../../../../manager/orchestrator/update/update-status.ts';
 import { newServiceLifecycle, UpdateState } from '../../../../proto/gen/objects.ts';
 
-test.each([
-  [3, 'waiting for db'],
-  [4, 'needs db, in any words'],
-])('an update that is held at level %i stays so until it moves on', (level, reason) => {
+test('an update that is held stays so until it moves on', () => {
   const status = newServiceLifecycle({ updateState: UpdateState.updating });
-  const held = withHold({ level }, status, { reason });
-  expect(held.isHeld).toBe(level === 4);
-  expect(heldMessage(held)).toBe(`update ${reason}`);
-  const later = [
-    withHold({ level: 4 }, held, undefined),
-    pausedStatus(held, ''),
-    completedStatus(held, 1),
-  ];
+  const held = withHold(status, { reason: 'needs db, in any words' });
+  expect(heldMessage(held)).toBe('update needs db, in any words');
+  const later = [withHold(held, undefined), pausedStatus(held, ''), completedStatus(held, 1)];
   for (const one of later) expect(heldMessage(one)).toBeUndefined();
+});
+
+test('a hold that was stored without its flag is recognised by its message', () => {
+  const message = 'update waiting for db';
+  expect(heldMessage(newServiceLifecycle({ message }))).toBe(message);
 });

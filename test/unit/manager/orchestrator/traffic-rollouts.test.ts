@@ -552,7 +552,7 @@ describe('a canary', () => {
     }
   });
 
-  test('keeps sticky clients on their version, takes no retries, and is hidden from old nodes', async () => {
+  test('keeps sticky clients on their version, and takes no retries', async () => {
     const rig = await Rig.start(2, canary('50%:manual'));
     await rig.roll('web:v2-e0');
     const { route } = rig;

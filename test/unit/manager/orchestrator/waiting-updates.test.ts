@@ -1,8 +1,10 @@
 // Shows that updates keep their order, the per-node limit and an even spread, and make progress, while tasks are pending or nodes are short.
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { deadlines } from '../../../../manager/deadlines.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { GlobalDecider } from '../../../../manager/orchestrator/global/global.ts';
+import { MoveDecider } from '../../../../manager/orchestrator/move/move.ts';
 import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';
 import { RestartDecider } from '../../../../manager/orchestrator/restart/restart.ts';
@@ -26,6 +28,7 @@ const deciders = [
   new ReplicatedDecider(),
   new GlobalDecider(),
   new RestartDecider(),
+  new MoveDecider(),
   new ReaperDecider(),
   new Allocator(),
   new Scheduler(),
@@ -185,6 +188,8 @@ describe('a pending task', () => {
   test.each(onePerNode)('does not hold up the replicas that run (%o)', (limit) => {
     const cluster = new Cluster(3, { ...limit, replicas: 5 });
     cluster.rig.nodeSpec('n1', { availability: NodeAvailability.drain });
+    // The drain first waits in vain for a replacement.
+    cluster.run(1).rig.advance(deadlines.drainReplacementMs);
     cluster.run(6).update({ image: 'new' }).run(35);
     expect(cluster.facts).toMatchObject({
       images: ['new', 'new'],

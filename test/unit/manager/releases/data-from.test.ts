@@ -7,7 +7,6 @@ import { previewLabel } from '../../../../common/pure/previews.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { CronDecider } from '../../../../manager/orchestrator/job/cron.ts';
 import { serviceKey } from '../../../../manager/orchestrator/slot/keys.ts';
-import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
 import { restoreJob } from '../../../../manager/volumes/backup/restore-runner.ts';
 import { activeOperation, putOperation } from '../../../../manager/volumes/rules/changes.ts';
 import {
@@ -196,7 +195,7 @@ it('stays isolated over updates, rollbacks and a removal, until each limit is li
     id: ref,
     current: { spec, version },
   } = rig.own('app');
-  expect(neededCapabilities(rig.view, spec)).toContain('isolation');
+  expect(spec.task.isIsolated).toBe(true);
   const update = (change) =>
     admitService(
       rig.view,

@@ -5,35 +5,30 @@ import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { isPlaced } from '../../../../manager/store/task-state.ts';
 import {
-  newCluster,
-  newClusterLifecycle,
   newEnginePlugin,
   newNetwork,
-  newSecret,
+  newNodeStatus,
   newTaskDesired,
   newTaskNetwork,
   newTaskPlacement,
+  NodeState,
   TaskState,
 } from '../../../../proto/gen/objects.ts';
 import {
   newContainerSpec,
   newEndpointSpec,
-  newFileReference,
   newLogDriver,
   newMount,
   MountType,
   newNetworkAttachmentConfig,
   newNetworkSpec,
   newPortConfig,
-  newSecretSpec,
   newTaskSpec,
   type ContainerSpec,
   type ServiceSpec,
 } from '../../../../proto/gen/specs.ts';
 import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
 
-const labels = new Map([['shoal.probe', 'x']]);
-const files = [newFileReference({ id: 'x' })];
 let rig: DeciderRig;
 
 beforeEach(() => {
@@ -44,11 +39,6 @@ beforeEach(() => {
     rig.fixture.change({ ops: [createOp({ kind: 'network', value })] });
   }
 });
-
-function raiseLevel(): void {
-  const value = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level: 2 }) });
-  rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
-}
 
 function withContainer(fields: Partial<ContainerSpec>): Partial<ServiceSpec> {
   return { task: newTaskSpec({ container: newContainerSpec(fields) }) };
@@ -76,26 +66,11 @@ function schedule(): string | undefined {
   return task?.explanation || rig.view.service(asId('web'))?.placement?.unplaced[0]?.explanation;
 }
 
-test.each([
-  ['secrets and configs', withContainer({ secrets: files }), 'secrets'],
-  ['secrets and configs', withContainer({ configs: files }), 'secrets'],
-  ['service networks', on('bridge'), 'networks'],
-  ['Go templates', withContainer({ env: ['A={{if 1}}a{{end}}'] }), 'templates'],
-  [
-    'privileges, swap, generic resources and shoal.container.* labels',
-    { task: newTaskSpec({ memorySwappiness: 0 }) },
-    'container-options',
-  ],
-  ['shoal.* labels', { labels }, 'labels'],
-  ['shoal.* labels', withContainer({ labels }), 'labels'],
-])('a task with %s waits until a node announces them', (feature, spec, capability) => {
-  raiseLevel();
-  wait(spec);
-  expect(schedule()).toBe(
-    `no suitable node (${feature} not supported on 1 node: upgrade Shoal there)`,
-  );
+test('a waiting task is scheduled again when a node gains the capability', () => {
+  wait(on('overlay'));
+  expect(schedule()).toBe('no suitable node (overlay networks not supported on 1 node)');
   const watcher = rig.fixture.store.watch(undefined, () => undefined);
-  rig.nodeDescription('n1', { capabilities: [capability] });
+  rig.nodeDescription('n1', { capabilities: ['overlay'] });
   const take = watcher.take();
   const events = take.kind === 'events' ? take.events : [];
   expect(events.flatMap((event) => new Scheduler().keysOf(event, rig.view))).toEqual([
@@ -104,15 +79,21 @@ test.each([
   expect(schedule()).toBe('placed');
 });
 
+test('a node without a description gets no task', () => {
+  rig.fixture.node('n2', { status: newNodeStatus({ state: NodeState.nodeReady }) });
+  wait({}, 'n2');
+  expect(schedule()).toBe('no suitable node (1 node not available for new tasks)');
+});
+
 test.each(['', 'n1'])(
   'a task on an overlay network shows the error of the node (made for node "%s")',
   (nodeId) => {
-    rig.nodeDescription('n1', { capabilities: ['networks'], overlayError: 'nft is not installed' });
+    rig.nodeDescription('n1', { overlayError: 'nft is not installed' });
     wait(on('overlay'), nodeId);
     expect(schedule()).toBe(
       'no suitable node (overlay networks not supported on 1 node: nft is not installed)',
     );
-    rig.nodeDescription('n1', { capabilities: ['networks', 'overlay'] });
+    rig.nodeDescription('n1', { capabilities: ['overlay'] });
     expect(schedule()).toBe('placed');
   },
 );
@@ -121,7 +102,7 @@ test('a task on an encrypted network waits for a node with WireGuard', () => {
   const spec = newNetworkSpec({ driver: 'overlay', driverOptions: new Map([['encrypted', '']]) });
   const value = newNetwork({ id: 'vault', spec });
   rig.fixture.change({ ops: [createOp({ kind: 'network', value })] });
-  const capabilities = ['networks', 'overlay'];
+  const capabilities = ['overlay'];
   rig.nodeDescription('n1', { capabilities, encryptionError: 'wg is not installed' });
   wait(on('vault'));
   expect(schedule()).toBe(
@@ -131,24 +112,11 @@ test('a task on an encrypted network waits for a node with WireGuard', () => {
   expect(schedule()).toBe('placed');
 });
 
-test('a basic template needs no capability', () => {
-  wait(withContainer({ hostname: '{{.Service.Name}}-{{.Task.Slot}}' }));
-  expect(schedule()).toBe('placed');
-});
-
-test('a task with a templated config waits for a node that expands it', () => {
-  raiseLevel();
-  const value = newSecret({ id: 'x', spec: newSecretSpec({ name: 'x', templating: 'golang' }) });
-  rig.fixture.change({ ops: [createOp({ kind: 'config', value })] });
-  rig.nodeDescription('n1', { capabilities: ['secrets'] });
-  wait(withContainer({ configs: files }));
-  expect(schedule()).toContain('Go templates not supported on 1 node');
-  rig.nodeDescription('n1', { capabilities: ['secrets', 'templates'] });
-  expect(schedule()).toBe('placed');
-});
-
-test('at level 1 published ports and shoal.* labels need nothing', () => {
-  wait({ labels, endpoint: newEndpointSpec({ ports: [newPortConfig({ targetPort: 80 })] }) });
+test.each([
+  on('bridge'),
+  { endpoint: newEndpointSpec({ ports: [newPortConfig({ targetPort: 80 })] }) },
+])('a local network or a published port needs no capability (%#)', (spec) => {
+  wait(spec);
   expect(schedule()).toBe('placed');
 });
 
@@ -160,8 +128,8 @@ function withLog(name: string): Partial<ServiceSpec> {
   return { task: newTaskSpec({ logDriver: newLogDriver({ name }) }) };
 }
 
-function listPlugins(type: string, name: string, capabilities = ['networks', 'plugins']): void {
-  rig.nodeDescription('n1', { capabilities, plugins: [newEnginePlugin({ type, name })] });
+function listPlugins(type: string, name: string): void {
+  rig.nodeDescription('n1', { plugins: [newEnginePlugin({ type, name })] });
 }
 
 test.each([
@@ -186,8 +154,7 @@ test.each([withVolume(''), withVolume('local'), withLog(''), withLog('none')])(
   },
 );
 
-test('an older node, which does not list managed plugins, is not refused for one', () => {
-  listPlugins('Volume', 'local', []);
+test('a node without a plugin list is not refused for one', () => {
   wait(withVolume('nfs'));
   expect(schedule()).toBe('placed');
 });

@@ -1,6 +1,5 @@
 // The traffic of routes, from a node's meter through its manager to a second manager.
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { Capability } from '../../../../../common/pure/capabilities.ts';
 import { MemoryRpcServer } from '../../../../../common/run/rpc/memory-channel.ts';
 import { Wakeup } from '../../../../../common/run/wakeup.ts';
 import { TrafficExchange } from '../../../../../manager/agents/dispatcher/traffic-exchange.ts';
@@ -23,16 +22,12 @@ const web = {
   current: { version: 2, spec: { name: 'web', route: { name: '' }, labels: new Map() } },
 };
 
-function node(
-  id,
-  capabilities = [Capability.labels, Capability.traffic],
-  state = NodeState.nodeReady,
-) {
+function node(id, state = NodeState.nodeReady) {
   return {
     id,
     spec: { name: id },
     lifecycle: { role: NodeRole.manager },
-    status: { state, description: { capabilities } },
+    status: { state, description: {} },
   };
 }
 
@@ -182,15 +177,15 @@ describe('figures', () => {
     });
   });
 
-  test('name the nodes that are missing, but not one that is down or serves no routes', async () => {
+  test('name the nodes that are missing, but not one that is down', async () => {
     const rig = await Rig.start();
-    rig.nodes.push(node('down', undefined, NodeState.nodeDown), node('first', []));
+    rig.nodes.push(node('down', NodeState.nodeDown));
     expect(rig.read(1000).isComplete).toBe(true);
-    rig.nodes.push(node('older', [Capability.labels]), node('new'));
+    rig.nodes.push(node('new'));
     await rig.report({ more: true });
     await rig.clock.advance(4000);
     const { gaps, ...reading } = rig.read(1000);
-    expect(Object.fromEntries(gaps)).toEqual({ n1: 'late', older: 'old', new: 'silent' });
+    expect(Object.fromEntries(gaps)).toEqual({ n1: 'late', new: 'silent' });
     expect(reading).toMatchObject({ isComplete: false, completeSinceMs: undefined });
   });
 

@@ -441,10 +441,4 @@ describe('causes', () => {
       ['1 problem ended', false, false],
     ]);
   });
-
-  test('until all managers are upgraded, a JSON webhook gets maintenance as problems', async () => {
-    const rig = await started();
-    await show(rig, planned, 200);
-    expect(rig.titles()).toEqual(['1 problem began']);
-  });
 });

@@ -14,10 +14,14 @@ const [web, blog, node] = [
   problem('node-down', 'n1'),
 ];
 
-async function start(fields = {}, level = newestLevel) {
+async function start(fields = {}) {
   const rig = new NotifyRig();
   const spec = newClusterSpec({ clusterName: 'production' });
-  const value = newCluster({ id: 'c', spec, lifecycle: newClusterLifecycle({ level }) });
+  const value = newCluster({
+    id: 'c',
+    spec,
+    lifecycle: newClusterLifecycle({ level: newestLevel }),
+  });
   rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
   for (const [name, stack] of Object.entries({ web: 'shop', blog: 'pr-7' })) {
     const labels = new Map([['com.docker.stack.namespace', stack]]);

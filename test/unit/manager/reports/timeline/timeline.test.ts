@@ -3,6 +3,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { renderTimeline } from '../../../../../cli/commands/explain/render/timeline.ts';
 import { Allocator } from '../../../../../manager/allocator/allocator.ts';
 import { StatusWriter } from '../../../../../manager/agents/dispatcher/status-writer.ts';
+import { MoveDecider } from '../../../../../manager/orchestrator/move/move.ts';
 import { ReaperDecider } from '../../../../../manager/orchestrator/reaper/reaper.ts';
 import { ReplicatedDecider } from '../../../../../manager/orchestrator/replicated/replicated.ts';
 import { RestartDecider } from '../../../../../manager/orchestrator/restart/restart.ts';
@@ -30,6 +31,7 @@ const deciders = [
   new ReplicatedDecider(),
   new UpdateDecider(hasRoom),
   new RestartDecider(),
+  new MoveDecider(),
   new Allocator(),
   new Scheduler(),
   new ReaperDecider(),
