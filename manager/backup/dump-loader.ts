@@ -213,7 +213,7 @@ function begin(
   return {
     reason,
     reads: [...reads, ...rows.flatMap((row) => readVolume(view, row.id))],
-    ops: [...ops, ...beginOperation(view, rows, operation)],
+    ops: [...ops, ...beginOperation(rows, operation)],
   };
 }
 
@@ -232,7 +232,7 @@ function fail(
       operationId: '',
       isRunning: false,
       failures,
-      ...storedError(scope.view, error),
+      ...storedError(error),
     },
   });
 }

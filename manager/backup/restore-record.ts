@@ -81,7 +81,6 @@ export function beginRestore(
     ...volumes.map(({ row, chosen }) => [
       // A change set writes the home only once.
       ...failOperation(
-        view,
         row,
         { code: 'cancelled', error: 'cancelled by the restore of the cluster' },
         nowMs,
@@ -151,7 +150,7 @@ function noteBackups(
   if (chosen === undefined || chosen.timeMs <= (state.success?.atMs ?? 0))
     return [stored.put(state)];
   const success = newBackupSuccess({
-    hasFiles: target !== clusterTarget && recordsFiles(view, chosen),
+    hasFiles: target !== clusterTarget && recordsFiles(chosen),
     snapshot: chosen.id,
     atMs: chosen.timeMs,
     sizeBytes: chosen.sizeBytes,

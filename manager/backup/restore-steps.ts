@@ -165,7 +165,7 @@ function restoreVolume(
   return {
     reason,
     reads: [...reads, ...readVolume(scope.view, name)],
-    ops: [...ops, ...beginOperation(scope.view, [row], operation)],
+    ops: [...ops, ...beginOperation([row], operation)],
   };
 }
 

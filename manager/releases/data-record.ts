@@ -10,7 +10,6 @@ import {
   type ImagePaths,
 } from '../../proto/gen/objects.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../proto/gen/specs.ts';
-import { hasFeature } from '../store/levels.ts';
 import { stackKey, type StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { copiesOf } from '../volumes/rules/copies.ts';
@@ -132,11 +131,8 @@ function reconstruct(view: StoreView, { id, releases }: StackRow): readonly Data
 
 /** The record to store now. It is the stored object itself if nothing has changed. */
 export function currentData(view: StoreView, stack: StackRow): StackRow['memory']['data'] {
-  if (!hasFeature(view, 'dataRecords')) return undefined;
   const { data } = stack.memory;
-  const mounts = dataRecord(view, stack.id).map((one) =>
-    hasFeature(view, 'databaseVersions') ? one : { ...one, pinnedImage: '', server: '' },
-  );
+  const mounts = dataRecord(view, stack.id);
   const next = newStackData({ ...data, mounts, variables: givenToStack(view, stack, mounts) });
   return keyOf(next) === keyOf(data) ? data : next;
 }

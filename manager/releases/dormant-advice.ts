@@ -1,7 +1,5 @@
 import { shellQuote } from '../../common/pure/shell-quote.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { hasFeature } from '../store/levels.ts';
-import type { StoreView } from '../store/view.ts';
 import { shortName, stackOf } from '../specs/stack.ts';
 
 /** Says that the labels are dormant, in the plan and in `shoal status`. */
@@ -11,9 +9,8 @@ export function dormantCause(labels: readonly string[]): string {
 }
 
 /** The command that applies the dormant labels or the pending edits of a service that `shoal deploy` has made. */
-export function recreateAdvice(view: StoreView, spec: ServiceSpec, flags = ''): string {
+export function recreateAdvice(spec: ServiceSpec, flags = ''): string {
   const stack = stackOf(spec);
   const command = `shoal compose -p ${stack} up -d --no-deps --force-recreate${flags} ${shellQuote(shortName(stack, spec))}`;
-  const upgrade = hasFeature(view, 'appliedLabels') ? '' : 'upgrade all managers, then ';
-  return `${upgrade}run "${command}" in the project, which replaces the service's tasks`;
+  return `run "${command}" in the project, which replaces the service's tasks`;
 }

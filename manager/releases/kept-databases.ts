@@ -5,7 +5,6 @@ import { hasMetClients } from '../specs/data-hold.ts';
 import { imageOf } from '../specs/image-fetch.ts';
 import { hasCrashed } from '../specs/serving.ts';
 import { allReleases, partsOf, predecessorsOf, serviceOfPart } from '../specs/stack.ts';
-import { hasFeature } from '../store/levels.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import { isLive, isPlaced, isRestarting, whyUnplaced } from '../store/task-state.ts';
@@ -41,7 +40,6 @@ export function databasesToKeep(
   release: Release,
   nowMs: number,
 ): readonly KeptService[] {
-  if (!hasFeature(view, 'databaseVersions')) return [];
   const [parts, images] = [partsOf(view, release), knownImages(view, stack.id)];
   return parts.flatMap((part) => {
     const [{ name, service: spec }, row] = [part.spec, serviceOfPart(view, part)];

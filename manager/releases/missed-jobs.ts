@@ -10,7 +10,6 @@ import {
 } from '../../proto/gen/objects.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { latestRun } from '../specs/job.ts';
-import { hasFeature } from '../store/levels.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { volumeRow, volumesOfService } from '../volumes/rules/users.ts';
@@ -102,8 +101,7 @@ export function missedFields(
   missedRuns: readonly string[],
   nowMs: number,
 ): Pick<VolumeHome, 'missedRuns' | 'missedSinceMs'> {
-  if (missedRuns.length === 0 || !hasFeature(view, 'missedSince'))
-    return { missedRuns, missedSinceMs: 0 };
+  if (missedRuns.length === 0) return { missedRuns, missedSinceMs: 0 };
   const { missedRuns: before = [], missedSinceMs = 0 } = volumeRow(view, volume)?.home ?? {};
   const isContinued = missedSinceMs > 0 && missedRuns.every((run) => before.includes(run));
   return { missedRuns, missedSinceMs: isContinued ? missedSinceMs : nowMs };
@@ -111,7 +109,6 @@ export function missedFields(
 
 /** The value of `missedRuns` for a volume that returns to that time. */
 export function runsAfter(view: StoreView, volume: string, timeMs: number): readonly string[] {
-  if (!hasFeature(view, 'missedJobs')) return [];
   return migrationsAfter(view, volume, timeMs).map(({ runId }) => runId);
 }
 

@@ -1,5 +1,4 @@
 // Decides which nodes fetch which images before a release or an update stops anything.
-import { Capability } from '../../common/pure/capabilities.ts';
 import { digestOf } from '../../common/pure/image-reference.ts';
 import { PartAction, ReleaseState, Table, type Release } from '../../proto/gen/objects.ts';
 import { UpdateFailureAction, UpdateOrder, type ServiceSpec } from '../../proto/gen/specs.ts';
@@ -14,7 +13,6 @@ import { noLoad, withTasks, type NodeLoad } from '../scheduler/node-index.ts';
 import { demandOf } from '../scheduler/place-group.ts';
 import { isSticky } from '../lifecycle/sticky-node.ts';
 import { isSameVersion } from '../specs/same-container.ts';
-import { hasFeature } from '../store/levels.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import type { PartRow } from '../store/tables/stacks.ts';
@@ -99,10 +97,7 @@ interface Change {
   readonly homeId?: string | undefined;
 }
 
-/**
- * Chooses the nodes of the replaced tasks and, unless the tasks stay there, the emptiest nodes, which the scheduler prefers.
- * Those also stand in for nodes of an older release, which cannot be asked.
- */
+/** Chooses the nodes of the replaced tasks and, unless the tasks stay there, the emptiest nodes, which the scheduler prefers. */
 function needsOf(view: StoreView, { scope, service, spec, replaced, homeId }: Change): ImageNeed[] {
   const isOther = (task: TaskRow): boolean => isLive(task) && task.serviceId !== service?.id;
   const able = ableNodes(view, demandOf(view, service?.id ?? '', spec), isOther);
@@ -134,7 +129,6 @@ function needsOf(view: StoreView, { scope, service, spec, replaced, homeId }: Ch
       // An image without a digest may have been built on only some nodes.
       isRequired: digestOf(image) !== '' || used.has(id),
     }));
-  if (!hasFeature(view, 'preparedFiles')) return images;
   const outdated = replaced.filter(
     (task) =>
       isUp(task) && hashesOf(spec).some((one) => !hashesOf(task.revision.spec).includes(one)),
@@ -171,7 +165,7 @@ function staysPut(
   );
 }
 
-/** The nodes that fetch on request and have room for a task. The nodes of the service's own tasks count as empty, because the release may make room there. */
+/** The nodes that have room for a task. The nodes of the service's own tasks count as empty, because the release may make room there. */
 function ableNodes(
   view: StoreView,
   demand: Demand,
@@ -185,6 +179,5 @@ function ableNodes(
   const idle = { occupants: 0, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
   return view
     .nodes()
-    .filter(({ status }) => status.description?.capabilities.includes(Capability.imageFetches))
     .filter((row) => pipeline.admits(new Candidate({ ...idle, row }, loadOf(row), demand)));
 }

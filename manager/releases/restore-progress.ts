@@ -1,5 +1,4 @@
 // How far the restore of a whole cluster has come.
-import { Capability } from '../../common/pure/capabilities.ts';
 import { taskCode } from '../specs/task-code.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';
@@ -57,10 +56,8 @@ export function restoreProgress(scope: RestoreScope): ClusterRestoreProgress {
 /** The nodes that count for `ClusterRestore.nodes`. Their inventory shows which copies have survived. */
 export function presentNodes(view: StoreView): readonly NodeRow[] {
   const hasVolumes = view.rows(Table.volumes).length > 0;
-  const owesInventory = ({ status: { description } }: NodeRow): boolean =>
-    hasVolumes &&
-    description?.capabilities.includes(Capability.volumes) === true &&
-    description.volumes === undefined;
+  const owesInventory = ({ status }: NodeRow): boolean =>
+    hasVolumes && status.description?.volumes === undefined;
   return view.nodes().filter((node) => isReporting(node) && !owesInventory(node));
 }
 

@@ -1,7 +1,5 @@
-import { Capability } from '../../common/pure/capabilities.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import type { StackPaths } from '../../proto/http/stack-paths.ts';
-import { hasFeature } from '../store/levels.ts';
 import type { StoreView } from '../store/view.ts';
 import { copiesOf, homeNode, isReporting } from '../volumes/rules/copies.ts';
 import { hashesOf, pendingSeed } from '../volumes/rules/file-trees.ts';
@@ -17,9 +15,8 @@ export function stackPaths(view: StoreView, name: string): StackPaths {
   const nodes = view.nodes().flatMap(({ status }) => status.description ?? []);
   return {
     States: Object.fromEntries(view.row(Table.stacks, name)?.memory.pathStates ?? []),
-    Supported:
-      hasFeature(view, 'composeMounts') &&
-      nodes.every(({ capabilities }) => capabilities.includes(Capability.mountOwners)),
+    // The client of 0.7.0 reads this field.
+    Supported: true,
     Subpaths: !nodes.some(
       ({ engineVersion }) => Number.parseInt(engineVersion, 10) < firstEngineWithSubpaths,
     ),

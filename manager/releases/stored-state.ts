@@ -22,18 +22,14 @@ const tablesWithSpecs = [
   Table.variableSets,
 ] as const;
 
-/** Undefined while a manager could not store it. */
-export function stateMark(view: StoreView): StateMark | undefined {
-  if (!hasFeature(view, 'clusterRestores')) return undefined;
+export function stateMark(view: StoreView): StateMark {
   return { revision: view.revision, objects: versionsOf(view).length, tokens: tokenCount(view) };
 }
 
 /** True if the cluster is backed up beside its schedule too. */
 export function followsChanges(view: StoreView): boolean {
   const hasSchedule = (backupRepository(view)?.spec.clusterSchedule ?? '') !== '';
-  return (
-    hasSchedule && hasFeature(view, 'clusterRestores') && !isRestoring(view) && !isRehearsal(view)
-  );
+  return hasSchedule && !isRestoring(view) && !isRehearsal(view);
 }
 
 /** True if the repository was set, encryption was switched, a credential has changed, a variable was stored, a release has ended or a volume was backed up, and the stored state differs from the present one. */

@@ -13,7 +13,6 @@ import { shortList } from '../../proto/http/doctor-report.ts';
 import type * as http from '../../proto/http/stacks.ts';
 import { publishedTargets } from '../specs/readiness.ts';
 import { hasHealthCheck, isServing } from '../specs/serving.ts';
-import { hasFeature, nodeHasFeature } from '../store/levels.ts';
 import { compareText } from '../store/order.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
@@ -280,12 +279,10 @@ function untriedWarning(release: Release, { part, service }: PartProgress): { Wa
 
 /** A release cannot fail for this, because a port may be published for a debugger that is not running. */
 function closedPortWarning(view: StoreView, { part, service }: PartProgress): { Warning?: string } {
-  if (service === undefined || part.step === undefined || !hasFeature(view, 'readiness')) return {};
+  if (service === undefined || part.step === undefined) return {};
   const { spec } = service.current;
   const isClosed = (task: TaskRow): boolean =>
-    isServing(view, task) &&
-    (task.readiness?.openPorts.length ?? 0) === 0 &&
-    nodeHasFeature(view.node(task.nodeId)?.status.description?.levelMax ?? 0, 'readiness');
+    isServing(view, task) && (task.readiness?.openPorts.length ?? 0) === 0;
   const ports = spec.route === undefined ? publishedTargets(spec) : [];
   if (ports.length === 0 || !view.tasksOfService(service.id).some(isClosed)) return {};
   const port = shortList(ports.map(String));

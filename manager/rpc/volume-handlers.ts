@@ -6,7 +6,6 @@ import { submitAnyway, type SubmitParts } from '../proposer/submit.ts';
 import { activeOperation } from '../volumes/rules/changes.ts';
 import { isDeclared, volumeRow } from '../volumes/rules/users.ts';
 import { giveUpData } from '../volumes/rules/vanished.ts';
-import { hasFeature } from '../store/levels.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
 import { reasonWith } from '../reports/timeline/reasons.ts';
@@ -16,7 +15,7 @@ export function volumeHandlers(parts: SubmitParts): readonly RpcHandler[] {
   return volumeHomesHandlers({
     reportRemoval: async ({ name }, { peer: { nodeId }, signal }) => {
       const ownRow = (view: StoreView): VolumeRow | undefined => {
-        const row = hasFeature(view, 'vanishedData') ? volumeRow(view, name) : undefined;
+        const row = volumeRow(view, name);
         // Removing the engine's volume of a pair deletes no data.
         if (row?.home.standby !== undefined) return undefined;
         return row?.home.nodeId === nodeId && activeOperation(row) === undefined ? row : undefined;

@@ -7,8 +7,5 @@ export interface ProbeCall {
   readonly outcome: number | 'pending' | 'unreachable';
 }
 
-/** Starts a call of `ProbeRoute`. Returns undefined if the node's release lacks it. */
-export type StartProbe = (
-  node: NodeRow,
-  request: Partial<ProbeRouteRequest>,
-) => ProbeCall | undefined;
+/** Starts a call of `ProbeRoute`. */
+export type StartProbe = (node: NodeRow, request: Partial<ProbeRouteRequest>) => ProbeCall;

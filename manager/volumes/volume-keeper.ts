@@ -177,7 +177,7 @@ export class VolumeKeeper {
       if (signal.aborted || !isShoalError(error)) throw error;
       this.#parts.log.at('warn', 'a volume operation failed', { operation: verb, error });
       const fail = (row: VolumeRow, nowMs: number): readonly Op[] =>
-        failOperation(this.#parts.proposer.view, row, failureOf(operation, error), nowMs);
+        failOperation(row, failureOf(operation, error), nowMs);
       await this.#write({ id, reason: `volume ${verb} failed` }, fail, signal);
     }
   }

@@ -6,7 +6,7 @@ import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { homeKey, type VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { canMoveVolumes, loadOf } from '../../volumes/placement/destination.ts';
+import { loadOf } from '../../volumes/placement/destination.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
 import {
   copiesOf,
@@ -143,7 +143,7 @@ function judgeUnused(view: StoreView, node: NodeRow, name: string): Verdict {
     return blocked(`other nodes have different volumes of this name. ${remove}`);
   const [target] = others
     .filter((other) => other.spec.availability === NodeAvailability.active)
-    .filter((other) => isReporting(other) && canMoveVolumes(other) && isFree(other))
+    .filter((other) => isReporting(other) && isFree(other))
     .toSorted((left, right) => loadOf(view, left) - loadOf(view, right));
   if (target === undefined) return blocked('no other active node can take it. Add a node first');
   return { Fate: row === undefined ? 'homeless' : 'unused', To: target.id };

@@ -17,9 +17,7 @@ export function warnOfIdleLabels(draft: PlanDraft, members: readonly Member[]): 
     const messages = [
       // Admission has warned of those of a service that changes.
       ...(action === 'unchanged' ? idleLabelWarnings(spec) : []),
-      ...(dormant.length > 0
-        ? [`${dormantCause(dormant)}: ${recreateAdvice(draft.view, spec)}`]
-        : []),
+      ...(dormant.length > 0 ? [`${dormantCause(dormant)}: ${recreateAdvice(spec)}`] : []),
     ];
     draft.warnings.push(...messages.map((Message) => ({ Service, Message, NoEffect: true })));
   }

@@ -350,6 +350,6 @@ async function removeVolume(
 function withoutWaiting(view: StoreView, name: string, nowMs: number): Change<void> {
   const row = volumeRow(view, name);
   const failure = { code: 'cancelled', error: 'its stack was removed' } as const;
-  const ops = row && !begunOperation(row) ? failOperation(view, row, failure, nowMs) : [];
+  const ops = row && !begunOperation(row) ? failOperation(row, failure, nowMs) : [];
   return { ...stagingChange(ops), reads: readVolume(view, name) };
 }

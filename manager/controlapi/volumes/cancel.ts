@@ -43,7 +43,7 @@ export function cancelChange(
     reason: reasonWith(`volume ${kind} cancelled`, volumes.map(({ id }) => id).join(', ')),
     reads: volumes.flatMap(({ id }) => readVolume(view, id)),
     claims: [],
-    ops: volumes.flatMap((one) => failOperation(view, one, failure, nowMs)),
+    ops: volumes.flatMap((one) => failOperation(one, failure, nowMs)),
     result: volumes,
   };
 }

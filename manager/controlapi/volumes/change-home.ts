@@ -180,7 +180,6 @@ function homeChange(
   const failures = cancelled.flatMap((row) =>
     // `setPlainHome` raises this volume's generation itself, so only the operation's op is needed.
     failOperation(
-      view,
       row,
       { code: 'cancelled', error: `cancelled by "shoal volume ${verb} ${shellQuote(name)}"` },
       nowMs,

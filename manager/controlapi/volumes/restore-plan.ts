@@ -206,7 +206,7 @@ export function restoreOps(
   const row = volumeRow(view, name);
   if (row && isInPlace && isPairLost(view, row))
     return [dropLostPair(view, row), putOperation(name, operation)];
-  if (row !== undefined) return beginOperation(view, [row], operation);
+  if (row !== undefined) return beginOperation([row], operation);
   if (isInPlace)
     return [setHome(view, name, node, fields.startedAtMs), putOperation(name, operation)];
   // Until the restore succeeds the home is no node, so that no task starts on an empty volume.

@@ -103,7 +103,7 @@ export function removeChange(view: StoreView, order: FoundOrder): Change<Standby
     reason: reasonWith('standby remove', names.join(', ')),
     reads: names.flatMap((name) => readVolume(view, name)),
     claims: [],
-    ops: beginOperation(view, rows, { ...start, kind, conversion, toNodeId }),
+    ops: beginOperation(rows, { ...start, kind, conversion, toNodeId }),
     result: { Volumes, OperationID: start.id, Warnings: [] },
   };
 }

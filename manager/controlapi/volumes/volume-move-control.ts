@@ -121,7 +121,7 @@ function beginChange(
     );
   const operation = { ...start, kind, toNodeId: node.id, overwrite };
   const result = describeMove(view, volumes, operation);
-  return { ...change, ops: beginOperation(view, volumes, operation), result };
+  return { ...change, ops: beginOperation(volumes, operation), result };
 }
 
 function whyNotMovable(

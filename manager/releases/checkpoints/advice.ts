@@ -13,7 +13,6 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { allReleases, keptCheckpoints, partsOf } from '../../specs/stack.ts';
 import { defaultCheckpoint, endsFailures, failuresBefore, unrepairedFailure } from './retention.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -103,7 +102,7 @@ export function failureAdvice(
 
 /** Notes in the checkpoint how far a failed release has got, because its parts are not kept. */
 export function withEffects(view: StoreView, release: Release): Release['checkpoint'] {
-  if (!release.checkpoint || !hasFeature(view, 'heldReleases')) return release.checkpoint;
+  if (!release.checkpoint) return undefined;
   const written = partsOf(view, release).flatMap(({ step, spec }) => (step && spec.service) ?? []);
   const ranNoJob = !written.some((spec) => isJobSpec(spec) && !isScheduled(spec));
   return { ...release.checkpoint, ranNoJob, changedNothing: written.length === 0 };

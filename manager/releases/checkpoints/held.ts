@@ -5,7 +5,6 @@ import {
   type Release,
   type StackReleases,
 } from '../../../proto/gen/objects.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
@@ -60,15 +59,14 @@ export function lacksApplication(
 }
 
 export function heldParts(view: StoreView, stack: StackRow): readonly PartRow[] {
-  if (!hasFeature(view, 'heldReleases') || !hasData(view, stack)) return [];
+  if (!hasData(view, stack)) return [];
   return heldReleases(stack.releases).flatMap((one) => partsThatRan(view, stack, one));
 }
 
 /** Ends the release in progress without a rollback, because its stack is being removed. */
 export function endedByRemoval(view: StoreView, release: Release, nowMs: number): Release {
-  const isRemoval = hasFeature(view, 'waitingOperations');
   const cause = ['"compose down" or "stack rm" interrupted it', release.failure?.cause];
-  const failure = { ...faultWith('', cause.filter(Boolean).join('; ')), isRemoval };
+  const failure = { ...faultWith('', cause.filter(Boolean).join('; ')), isRemoval: true };
   const times = { failedAtMs: release.failedAtMs || nowMs, endedAtMs: nowMs };
   return {
     ...release,
@@ -108,6 +106,6 @@ export function withoutHistory(
       heldUntilMs: timed.includes(one) ? nowMs + checkpointKeptMs : 0,
     }));
   // A printed command names a release, so its number must not be used again for the same data.
-  const goesOn = hasFeature(view, 'heldReleases') && volumesOfStack(view, stack.id).length > 0;
+  const goesOn = volumesOfStack(view, stack.id).length > 0;
   return { history: [], removed, lastNumber: goesOn ? lastNumberOf(releases) : 0 };
 }

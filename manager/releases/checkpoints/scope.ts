@@ -1,5 +1,4 @@
 // Which of a stack's data a checkpoint holds.
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import {
   newCheckpointVolume,
@@ -98,9 +97,6 @@ function obstacleOf(view: StoreView, row: VolumeRow): string | undefined {
   if (node === undefined) return `${place}, which was removed`;
   if (nodeIs(node, 'down')) return `${place}, which is down`;
   if (isStalled(node)) return `${place}, and ${describeImpairment(node)}`;
-  if (!node.status.description?.capabilities.includes(Capability.checkpoints))
-    return `${place}, which needs a newer version of Shoal`;
-
   return hasVanished(view, row) ? vanishedText(view, row) : undefined;
 }
 

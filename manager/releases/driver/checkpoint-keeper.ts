@@ -36,7 +36,6 @@ import { isStalled } from '../../lifecycle/node-health.ts';
 import { ProgressMarks } from '../../../common/pure/progress-text.ts';
 import { errorOf } from '../../../common/run/failures.ts';
 import { releaseActivities, type NodeChannels } from '../../controlapi/stacks/activities.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { begunOperation } from '../../volumes/rules/changes.ts';
 import { tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
@@ -189,12 +188,6 @@ export class CheckpointKeeper {
     const { proposer, clock } = this.#parts;
     const { isDemanded = false, isNeeded = false } = release.checkpoint ?? {};
     const scope = (): CheckpointScope => scopeOfRelease(proposer.view, stack, release);
-    // Below level 7, an operation cannot wait for the release.
-    while (
-      !hasFeature(proposer.view, 'waitingOperations') &&
-      hasOperation(proposer.view, scope().volumes)
-    )
-      await clock.sleep(operationPollMs, signal);
     const step = { ...repeatable, conflictRetries: isDemanded ? 10 : 1, retrying, signal };
     let attempts = 0;
     const attempt = async (): Promise<Partial<Checkpoint>> => {

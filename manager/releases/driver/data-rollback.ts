@@ -104,7 +104,7 @@ function begin({ view, stack, release, nowMs }: Scope, data: DataRollback): Draf
   if (yielding.length > 0) {
     const error = `it gave way to the data rollback of ${stack.id}`;
     const ops = [...new Set(yielding)].flatMap((row) =>
-      failOperation(view, row, { code: 'cancelled', error }, nowMs),
+      failOperation(row, { code: 'cancelled', error }, nowMs),
     );
     return { reason: 'release staging', reads, claims: [], ops };
   }
@@ -113,7 +113,7 @@ function begin({ view, stack, release, nowMs }: Scope, data: DataRollback): Draf
     ({ spec }) => spec.action === PartAction.partUnchanged,
   );
   const restores = rows.flatMap((row) =>
-    beginOperation(view, [row], {
+    beginOperation([row], {
       id: release.id,
       kind: VolumeOperationKind.operationRestore,
       startedAtMs: nowMs,

@@ -12,7 +12,6 @@ import {
 import { putMemory, stagingChange } from '../../controlapi/stacks/staging.ts';
 import type { ImageFetches } from '../../orchestrator/update/image-needs.ts';
 import type { Draft } from '../../store/decider.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { homeOf, readOf } from '../../store/ops.ts';
 import { stackKey, type PartRow, type StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -59,11 +58,8 @@ export function memoryDraft(stack: StackRow, change: Partial<StackMemory>): Draf
 export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): ReturnType<Stage> {
   const { view, stack, release } = scope;
   const needs = needsOfRelease(view, release).flatMap((one) => one.needs);
-  const learned = [...(fetches?.declaredPaths(needs) ?? [])].map(
-    ([image, one]) =>
-      [image, hasFeature(view, 'databaseVersions') ? one : { ...one, database: '' }] as const,
-  );
-  if (learned.length === 0 || !hasFeature(view, 'dataRecords')) return [];
+  const learned = [...(fetches?.declaredPaths(needs) ?? [])];
+  if (learned.length === 0) return [];
   if (!stack.memory.data && learned.every(([, { paths }]) => paths.length === 0)) return [];
   const known = knownImages(view, stack.id);
   const keyOf = (one?: ImagePaths): string =>

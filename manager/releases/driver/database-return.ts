@@ -81,12 +81,12 @@ function restoring(scope: Scope, way: DatabaseReturn): Draft {
   if (waitingId) {
     const error = 'it gave way to the return of a database to its old version';
     const ops = volumesOfOperation(view, waitingId).flatMap((row) =>
-      failOperation(view, row, { code: 'cancelled', error }, nowMs),
+      failOperation(row, { code: 'cancelled', error }, nowMs),
     );
     return { ...draft, reads, ops };
   }
   const ops = rows.flatMap((row) =>
-    beginOperation(view, [row], {
+    beginOperation([row], {
       id: way.copyId,
       kind: VolumeOperationKind.operationRestore,
       startedAtMs: nowMs,

@@ -29,7 +29,7 @@ import { pinnedImage } from '../../specs/image-pin.ts';
 import { runStep } from '../../leader/node-step.ts';
 import { ProgressMarks } from '../../../common/pure/progress-text.ts';
 
-/** Longer than the pause between two progress messages of a pull on a node of 0.5.0. */
+/** Longer than the pause between two progress messages of a pull. */
 const progressPollMs = 45_000;
 /** Leaves room for the node's other calls. */
 const fetchesPerNode = 4;
@@ -216,6 +216,7 @@ export class ImageFetcher implements ImageFetches {
       if (signal.aborted || !isShoalError(error)) throw error;
       // The task tries again itself, but it would find the same full disk or the same database.
       if (filesOf && error.code !== 'diskFull' && error.code !== 'failedPrecondition') return '';
+      // A node may keep no archives, or fetch images only for its tasks.
       return error.code === 'notImplemented' ? '' : error.message;
     }
   }

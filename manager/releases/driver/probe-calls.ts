@@ -1,5 +1,4 @@
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { newProbeRouteRequest } from '../../../proto/gen/routes.ts';
@@ -14,8 +13,7 @@ export function probeCalls(
   channelTo: (nodeId: NodeId) => RpcChannel,
   spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void,
 ): StartProbe {
-  return ({ id, status }, request) => {
-    if (!status.description?.capabilities.includes(Capability.routeProbes)) return undefined;
+  return ({ id }, request) => {
     const call: { outcome: ProbeCall['outcome'] } = { outcome: 'pending' };
     spawn('route probe', async (signal) => {
       const options = { signal, deadlineMs: (request.probe?.timeoutMs ?? 0) + transitMs };

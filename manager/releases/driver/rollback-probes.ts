@@ -8,7 +8,6 @@ import {
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { RouteProbe } from '../../../proto/gen/routes.ts';
 import { isGoodStatus, probeOf } from '../../specs/route-probe.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { StartProbe } from '../../traffic/route-probes.ts';
@@ -39,7 +38,7 @@ export class RollbackProbes {
   /** The results, as fields of the release. Undefined while a probe is under way. */
   poll(view: StoreView, nowMs: number): Partial<Release> | undefined {
     const parts = partsOf(view, this.#release);
-    if (!hasFeature(view, 'rollbackProbes') || !parts.some(({ step }) => step)) return {};
+    if (!parts.some(({ step }) => step)) return {};
     this.#untilMs ??= nowMs + waitMsMax;
     const failures: string[] = [];
     const probed: ProbedRoute[] = [];

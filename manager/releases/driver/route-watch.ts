@@ -18,7 +18,6 @@ import { upSinceMs } from '../../specs/exits.ts';
 import { repeats, servesTraffic } from '../../specs/serving.ts';
 import { isGoodStatus, probeOf } from '../../specs/route-probe.ts';
 import type { DecideTime } from '../../store/decider.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { PartRow } from '../../store/tables/stacks.ts';
 import { isLive } from '../../store/task-state.ts';
@@ -231,11 +230,11 @@ export class RouteWatch {
 
   /** Returns the route's trial, and begins one if the route has too few visitors, was tried before, or moves to another service. */
   #trial(trials: Map<string, RouteTrial>, route: Route, name: string): RouteTrial | undefined {
-    const { view, release, part, service, config } = route;
+    const { release, part, service, config } = route;
     const [key, { spec }] = [keyOf(part.spec.name, name), service.current];
     // The running tasks have the port and protocol of `config`, and the release's labels choose the path.
     const probe = probeOf({ ...config, name }, part.spec.service ?? spec);
-    if (trials.has(key) || !probe || !hasFeature(view, 'routeProbes')) return trials.get(key);
+    if (trials.has(key) || !probe) return trials.get(key);
     const isQuiet =
       this.#read(route, trafficWindowMsMax).sum.requests < quietBelow ||
       this.#read(route, recentMs).sum.requests < manyRequests;

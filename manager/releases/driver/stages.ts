@@ -10,7 +10,6 @@ import { pollPauseMs } from '../../orchestrator/update/image-needs.ts';
 import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
 import { putRelease, readReleases } from '../../specs/stack.ts';
 import type { Draft } from '../../store/decider.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { scopeOfRelease } from '../checkpoints/scope.ts';
 import {
   checkpointDraft,
@@ -84,7 +83,7 @@ export function takeTurn(scope: Scope): ReturnType<Stage> {
   const { view, stack, release, nowMs } = scope;
   const awaited = awaitedByRelease(view, stack, release, nowMs);
   if (awaited) return waitingFor(scope, awaited);
-  if (isAtWork(view, release) || !hasFeature(view, 'waitingOperations')) return [];
+  if (isAtWork(view, release)) return [];
   const nodeIds = nodesOfStack(view, stack.id);
   const ops = [putRelease(stack, { ...release, beganAtMs: nowMs, nodeIds })];
   const reads = [readReleases(stack), ...readsOf(view, firstStepOf(view, stack, release))];

@@ -20,7 +20,6 @@ import { architectureName, architectureOf } from '../../specs/architecture.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
 import { pinnedImage } from '../../specs/image-pin.ts';
 import type { Draft } from '../../store/decider.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
@@ -179,8 +178,7 @@ export function lookupsDraft(
     [tag, ...members.map(({ digest }) => digest)].join();
   return checksDraft(view, stack, (group) => {
     const lookup = found.find((one) => keyOf(one.group) === keyOf(group));
-    const newer = hasFeature(view, 'newerTags') ? lookup?.newer : undefined;
-    return lookup && nextCheck(view, group, { ...lookup, newer }, nowMs);
+    return lookup && nextCheck(view, group, lookup, nowMs);
   });
 }
 
@@ -243,7 +241,7 @@ export function withTried(
       ? [old, next].map(digestOf)
       : [];
   });
-  if (digests.length === 0 || !hasFeature(view, 'imageUpdates')) return draft;
+  if (digests.length === 0) return draft;
   const seen = (stack.tags?.checks ?? []).flatMap(({ images }) => images);
   const builds = seen
     .filter(({ digest }) => digests.includes(digest))
@@ -260,7 +258,7 @@ export function withSetByHand<Start extends Draft>(
   stack: StackRow,
   start: Start,
 ): Start {
-  if (!hasFeature(view, 'imageUpdates') || currentRelease(stack) === undefined) return start;
+  if (currentRelease(stack) === undefined) return start;
   const setByHand = servicesOfStack(view, stack.id)
     .filter((row) => isSetByHand(view, row))
     .map(({ current }) => imageOf(current.spec));

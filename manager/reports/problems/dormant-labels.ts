@@ -18,7 +18,7 @@ export function* dormantLabelFindings({ view }: ProblemSources): Steps<readonly 
         kind: 'label-dormant',
         subject: serviceSubject(service),
         cause: `service ${spec.name}: ${dormantCause(labels)}`,
-        remedy: isDeployed ? recreateAdvice(view, spec) : updateAdvice(spec, labels),
+        remedy: isDeployed ? recreateAdvice(spec) : updateAdvice(spec, labels),
         sinceMs: service.current.writtenAtMs,
       },
     ];

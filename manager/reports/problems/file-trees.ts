@@ -54,6 +54,6 @@ function conflictsOf({ view }: ProblemSources, service: ServiceRow): readonly Fi
     .map(({ source }) => ` --accept ${filesAnswer(source)}`);
   const remedy = file?.mount
     ? `${walRemedy(file)}; make your edit in that copy before you deploy`
-    : `to apply the project's version and keep the container's beside it, ${recreateAdvice(view, service.current.spec, flags.join(''))}`;
+    : `to apply the project's version and keep the container's beside it, ${recreateAdvice(service.current.spec, flags.join(''))}`;
   return [{ kind: 'files-conflict', subject: serviceSubject(service), cause, remedy }];
 }

@@ -44,7 +44,6 @@ import { standbyGroup } from '../rules/standby/pairs.ts';
 import { readsStandby, type Batch } from './standby-backups.ts';
 import { deadlines } from '../../deadlines.ts';
 import { onVolumes, rulingOn } from '../../operations/ruling.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { backupMethod } from '../rules/backup-method.ts';
 
 /** Backups that the leader runs at once. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
@@ -223,13 +222,13 @@ export class BackupScheduler {
     return Math.max(atMs, nextMs);
   }
 
-  /** True while the volume has another operation. From level 7, the backup waits for releases and jobs later, as an operation of its own. */
+  /** True while the volume has another operation. The backup waits for releases and jobs later, as an operation of its own. */
   #hasToWait(name: string): boolean {
     const [view, row] = [this.#view, volumeRow(this.#view, name)];
     if (!begunOperation(row) && backupMethod(view, name).mode !== 'stop') return false;
 
     return rulingOn(view, onVolumes(view, 'backup', [name]), this.#writer.nowMs).awaited.some(
-      ({ volumes, release }) => volumes ?? (release && !hasFeature(view, 'waitingOperations')),
+      ({ volumes }) => volumes,
     );
   }
 
@@ -260,7 +259,7 @@ export class BackupScheduler {
         if (state.served >= served) return undefined;
       const ended = afterAttempt(state, attempt, this.#parts.calendar);
       const reported = isShoalError(taken) ? taken : (taken.dumpError ?? { message: ended.error });
-      const next = { ...ended, ...storedError(this.#view, reported) };
+      const next = { ...ended, ...storedError(reported) };
       const row = volumeRow(this.#view, name);
       if (hasFailed || row === undefined) return next;
       return { ...next, keep: formatRetention(retentionInForce(this.#view, row)) };

@@ -23,12 +23,7 @@ import { whyReadOnly } from '../rules/location-owner.ts';
 import { volumeRow } from '../rules/users.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
-import {
-  canCheck,
-  checkingNode,
-  RepositoryChecks,
-  type RepositoryChecksParts,
-} from './repository-checks.ts';
+import { checkingNode, RepositoryChecks, type RepositoryChecksParts } from './repository-checks.ts';
 import { deadlines } from '../../deadlines.ts';
 
 /** The checks, and the readings, that run at once. They take no backup's place. */
@@ -126,11 +121,9 @@ export class CheckScheduler {
     return this.#parts.proposer.view;
   }
 
-  /** Undefined while a manager or the node runs a release without checks. */
   #checksOf(target: string): RepositoryChecks | undefined {
     const node = checkingNode(this.#view, target, this.#parts.nodeId);
-    if (node === undefined || !canCheck(this.#view, node)) return undefined;
-    return new RepositoryChecks(this.#parts, target, node);
+    return node && new RepositoryChecks(this.#parts, target, node);
   }
 
   #dueMs({ target, stored }: RepositoryChecks, work: Work): number {

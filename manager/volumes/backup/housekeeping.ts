@@ -2,7 +2,6 @@ import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { newKeepPolicy, type KeepPolicy } from '../../../proto/gen/backups.ts';
 import { clusterTarget, storedBackups, type Taken } from '../rules/backups.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { NodeJobParts, NodeJobs } from './node-jobs.ts';
 
 /** Housekeeping that has not run for this long is a problem. */
@@ -42,7 +41,7 @@ export async function runHousekeeping(
   };
   try {
     const { isAppendOnly } = await jobs.run((client) => client.housekeeping(job, signal), signal);
-    if (!isAppendOnly || !hasFeature(parts.proposer.view, 'backupCare')) return {};
+    if (!isAppendOnly) return {};
     return { skippedHousekeeping: { reason: 'the storage is append-only', sinceMs: 0 } };
   } catch (error) {
     if (signal.aborted || !isShoalError(error)) throw error;
@@ -55,14 +54,7 @@ function putOff(
   target: string,
   error: ShoalError,
 ): HousekeepingOutcome {
-  const isOldNode = error.code === 'notImplemented';
-  const text = isOldNode ? "the volume's home runs an older release: upgrade it" : error.message;
-  const reason = text.slice(0, limits.taskTextLength).toWellFormed();
-  // Until every manager is upgraded, the store cannot say how long it has lasted.
-  if (!hasFeature(view, 'backupCare'))
-    return isOldNode || error.code === 'unavailable'
-      ? {}
-      : { warning: `the snapshot is stored, but older ones were not removed: ${reason}` };
+  const reason = error.message.slice(0, limits.taskTextLength).toWellFormed();
   const nowMs = Math.max(view.clusterMs, Math.floor(clock.wallMs()));
   const sinceMs = storedBackups(view, target)?.state.skippedHousekeeping?.sinceMs || nowMs;
   const skippedHousekeeping = { reason, sinceMs };

@@ -24,7 +24,6 @@ import {
   type LocationClaim,
 } from '../rules/location-owner.ts';
 import { clusterRestore, isRehearsal } from '../../store/cluster-restore.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
@@ -101,7 +100,7 @@ export class LocationGuard implements StreamOpener {
       try {
         await proposer.barrier(signal);
         const spec = backupRepository(this.#view)?.spec;
-        if (spec?.otherOwner !== '' || !hasFeature(this.#view, 'clusterRestores')) return;
+        if (spec?.otherOwner !== '') return;
         const own = ownClaim(this.#view, spec.takenOverAtMs);
         const held = await this.holder(spec, nodeId, signal);
         const owner = held?.clusterId === own.clusterId ? otherOwner(own, held) : '';
@@ -153,7 +152,7 @@ export class LocationGuard implements StreamOpener {
   async #confirm(nodeId: string, signal: AbortSignal): Promise<void> {
     const { clock } = this.#parts;
     const row = backupRepository(this.#view);
-    if (row === undefined || !hasFeature(this.#view, 'clusterRestores')) return;
+    if (row === undefined) return;
     const { spec, specVersion } = row;
     const key = `${specVersion} ${spec.location.startsWith('/') ? nodeId : ''}`;
     const isConfirmed = (): boolean =>

@@ -66,7 +66,6 @@ export class NodeBackupClient {
     return (await this.#run({ kind: 'list', value: {} }, signal)).snapshots;
   }
 
-  /** @throws ShoalError `notImplemented` from a node of 0.3.0, which removes nothing */
   async housekeeping(job: Partial<HousekeepingJob>, signal: AbortSignal): Promise<BackupResult> {
     return await this.#run({ kind: 'housekeeping', value: newHousekeepingJob(job) }, signal);
   }

@@ -1,6 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
@@ -73,8 +72,6 @@ export class NodeJobs {
   ): Promise<Result> {
     const node = this.#parts.proposer.view.node(asId<'node'>(this.#node.nodeId));
     const name = node ? nodeName(node) : this.#node.nodeName;
-    if (node?.status.description?.capabilities.includes(Capability.volumes) === false)
-      throw new ShoalError('notImplemented', `node ${name} runs an older release: upgrade it`);
     try {
       return await runStep(this.#parts, { ...policy, nodes: [this.#node], signal }, (inner) =>
         job(this.#client, inner).catch(naming(name, inner)),

@@ -27,7 +27,6 @@ import { successAtLocation } from '../rules/backup-coverage.ts';
 import { clusterTarget, storedBackups } from '../rules/backups.ts';
 import { homeNode, isReporting } from '../rules/copies.ts';
 import { volumeRow } from '../rules/users.ts';
-import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -75,11 +74,6 @@ export function checkingNode(
   const volume = volumeRow(view, target);
   const home = volume && homeNode(view, volume);
   return isReporting(home) ? home : view.node(asId<'node'>(managerId));
-}
-
-export function canCheck(view: StoreView, node: NodeRow): boolean {
-  const levelMax = node.status.description?.levelMax ?? 0;
-  return hasFeature(view, 'backupCare') && nodeHasFeature(levelMax, 'backupCare');
 }
 
 /** Checks the repository of one volume, or with `clusterTarget` those of the cluster, on one node. Stores the results. */

@@ -55,7 +55,7 @@ export async function takeCheckpoint(
   const volumes = job.volumes.map((volume) => {
     const copy = copied.find(({ name }) => name === volume.name);
     if (!copy) throw new ShoalError('internal', `no node has confirmed volume ${volume.name}`);
-    const unsaved = storedUnsaved(parts.proposer.view, copy.unsaved);
+    const unsaved = storedUnsaved(copy.unsaved);
     return { ...volume, sizeBytes: copy.sizeBytes, unsaved };
   });
   return { volumes, pausedMs };

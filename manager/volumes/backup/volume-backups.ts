@@ -65,15 +65,15 @@ export class VolumeBackups {
     );
     const [snapshot] = result.snapshots;
     if (snapshot === undefined) throw new ShoalError('internal', 'the node stored no snapshot');
-    const pause = pauseOf(this.#view, result);
+    const pause = pauseOf(result);
     const taken = {
       snapshot: snapshot.id,
       sizeBytes: snapshot.sizeBytes,
       ...reportedStorage(this.#view, result, volume.home.nodeId),
-      hasFiles: recordsFiles(this.#view, snapshot),
+      hasFiles: recordsFiles(snapshot),
       dumpError: result.dumpError,
       pause,
-      unsaved: storedUnsaved(this.#view, result.unsaved),
+      unsaved: storedUnsaved(result.unsaved),
       isManual,
     };
     if (result.extraDump !== undefined)
@@ -201,7 +201,7 @@ export class VolumeBackups {
       const row = volumeRow(view, name);
       if (row === undefined || activeOperation(row) || row.operation?.id === fields.id)
         return undefined;
-      const ops = beginOperation(view, [row], { ...fields, startedAtMs: writer.nowMs });
+      const ops = beginOperation([row], { ...fields, startedAtMs: writer.nowMs });
       return { reason: reasonWith('volume backup', name), reads: readVolume(view, name), ops };
     };
     await writer.write(begin, signal);

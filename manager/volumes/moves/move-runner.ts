@@ -2,7 +2,6 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { MoveHandler } from '../../../proto/streams/move-channel.ts';
@@ -171,11 +170,6 @@ class MoveAttempt {
   #nodeName(nodeId: string): string {
     const node = this.#parts.proposer.view.node(asId<'node'>(nodeId));
     if (node === undefined) throw new ShoalError('notFound', 'a node of the move was removed');
-    if (node.status.description?.capabilities.includes(Capability.volumes) !== true)
-      throw new ShoalError(
-        'notImplemented',
-        `node ${nodeName(node)} needs Shoal 0.3.0 to move volumes`,
-      );
     return nodeName(node);
   }
 }

@@ -50,7 +50,7 @@ export function afterPullingImages(parts: PullImagesParts, move: OperationRunner
           .catch((cause: unknown) => {
             if (inner.aborted || !isShoalError(cause)) throw cause;
             const { code, message, fields } = cause;
-            if (code === 'timeout' || code === 'notImplemented') return;
+            if (code === 'timeout') return;
             const text = `node ${node} cannot get the image of service ${assignment.serviceName}`;
             throw new ShoalError(code, `${text}: ${message}`, { cause, fields });
           });

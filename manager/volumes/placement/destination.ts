@@ -1,4 +1,3 @@
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { activeOperation } from '../rules/changes.ts';
 import { copyOn, nodeName, standingOf } from '../rules/copies.ts';
@@ -11,8 +10,6 @@ import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { problemsOf } from '../../reports/explain/problems.ts';
 import { occupancyOf } from '../../reports/explain/trial.ts';
-import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
-import { nodeHasFeature } from '../../store/levels.ts';
 import { companionsOf, usersOf } from '../rules/group-volumes.ts';
 import { groupsAmong, placedTasks } from '../rules/groups.ts';
 import { whyNotTogether } from '../../scheduler/fit-together.ts';
@@ -28,11 +25,7 @@ export function whyNotDestination(
   volumes: readonly VolumeRow[],
   node: NodeRow,
 ): string | undefined {
-  // A node of 0.3.0 does not report an anonymous volume, which would then count as gone.
-  const missesOne =
-    volumes.some(({ id }) => isAnonymousName(id)) &&
-    !nodeHasFeature(node.status.description?.levelMax ?? 0, 'slotIdentities');
-  if (!canMoveVolumes(node) || missesOne) return 'it runs an older release of Shoal';
+  if (node.status.description === undefined) return 'it has not connected yet';
   const slots = volumes.flatMap(({ id }) => slotsBoundTo(view, id));
   return firstRefusal(view, slots, node) ?? whyGroupStays(view, volumes, node);
 }
@@ -96,10 +89,6 @@ export function pickDestination(
   if (judged.length === 0) return 'the cluster has no other node';
   const reasons = judged.map(({ node, why = '' }) => `${nodeName(node)}: ${why}`);
   return `no other node fits; ${reasons.toSorted(compareText).slice(0, nodesShownMax).join('; ')}`;
-}
-
-export function canMoveVolumes({ status }: NodeRow): boolean {
-  return status.description?.capabilities.includes(Capability.volumes) === true;
 }
 
 /** Returns why the services of the slots could not run on `node`, or undefined. */

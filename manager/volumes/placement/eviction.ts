@@ -20,7 +20,6 @@ import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { canMoveVolumes } from './destination.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
@@ -93,7 +92,7 @@ function attempt(group: Group, failedNodeIds: readonly string[], now: DecideTime
     failedNodeIds,
   };
   if (typeof target !== 'string') {
-    const ops = beginOperation(view, volumes, { ...fields, toNodeId: target.id });
+    const ops = beginOperation(volumes, { ...fields, toNodeId: target.id });
     const route = ` from ${nodeName(node)} to ${nodeName(target)}`;
     return decision(group, { action: 'volume move started', suffix: route }, ops);
   }
@@ -104,7 +103,7 @@ function attempt(group: Group, failedNodeIds: readonly string[], now: DecideTime
   const state = VolumeOperationState.operationFailed;
   const failure = { ...fields, state, error: target, endedAtMs: now.clusterMs };
   const reason = { action: 'volume cannot move', suffix: ` (${target})` };
-  return { ...decision(group, reason, beginOperation(view, volumes, failure)), wakeAtMs };
+  return { ...decision(group, reason, beginOperation(volumes, failure)), wakeAtMs };
 }
 
 /** Names the stalled or suspect node without which the volumes cannot move. Their tasks run until it has recovered or is given up. */
@@ -176,9 +175,7 @@ export function whyImmovable({ view, volumes, node }: Group): string | undefined
         hasBehaviour(spec, ComposeLabel.sticky) &&
         nodeMatcher(spec.task?.placement?.constraints ?? [])(node),
     );
-  if (sticky !== undefined)
-    return `service ${sticky.spec.name} has the label ${ComposeLabel.sticky}`;
-  return canMoveVolumes(node) ? undefined : `${nodeName(node)} runs an older release of Shoal`;
+  return sticky && `service ${sticky.spec.name} has the label ${ComposeLabel.sticky}`;
 }
 
 function decision(

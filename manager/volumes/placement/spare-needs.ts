@@ -1,5 +1,4 @@
 // Decides which services need their images on a second node, and which nodes would do.
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { healthOf, isStalled } from '../../lifecycle/node-health.ts';
 import { isSticky } from '../../lifecycle/sticky-node.ts';
@@ -64,6 +63,6 @@ function isUsable(node: NodeRow): boolean {
     healthOf(node) !== 'down' &&
     !isStalled(node) &&
     node.spec.availability === NodeAvailability.active &&
-    node.status.description?.capabilities.includes(Capability.imageFetches) === true
+    node.status.description !== undefined
   );
 }

@@ -58,10 +58,7 @@ export function planCare(group: CaredGroup): Draft | undefined {
   const target = common ?? nextStandby(view, pairs);
   if (typeof target === 'string') return undefined;
   const ops = apartFrom(target).map((row) =>
-    putHome(
-      row.id,
-      replaceStandby(view, row, { node: target, copyId: group.newId() }, group.clusterMs),
-    ),
+    putHome(row.id, replaceStandby(row, { node: target, copyId: group.newId() }, group.clusterMs)),
   );
   return draftOf(group, 'standby replaced', `on ${nodeName(target)}`, ops);
 }
@@ -154,7 +151,7 @@ function leaveBrokenHome(group: CaredGroup): Draft | undefined {
   const lacksEngine = !isReporting(home) && hasLasted('engine', deadlines.homeEngineAwayMs);
   const target = lacksDisk || lacksEngine ? readyStandby(view, pairs) : undefined;
   if (!isReporting(target)) return undefined;
-  const ops = beginOperation(view, pairs, {
+  const ops = beginOperation(pairs, {
     id: group.newId(),
     kind: VolumeOperationKind.operationMove,
     startedAtMs: group.clusterMs,

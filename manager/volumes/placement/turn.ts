@@ -16,7 +16,6 @@ import { partsOf, serviceOfPart } from '../../specs/stack.ts';
 import { taskCode } from '../../specs/task-code.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { Draft } from '../../store/decider.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { awaitsEngine, nodeIs } from '../../store/node-status.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -119,9 +118,7 @@ export function turnChange(
     ops: rows.map((row) => putOperation(row.id, { ...(row.operation ?? operation), ...fields })),
   });
   const [isWaiting, wasReady] = [operation.waitingSinceMs > 0, stops || operation.wasReady];
-  // Below level 7 no wait can be stored.
-  const awaited =
-    hasFeature(view, 'waitingOperations') && awaitedByOperation(view, operation, wasReady);
+  const awaited = awaitedByOperation(view, operation, wasReady);
   const isLate = awaited && nowMs >= givesUpAtMs(rows[0]);
   const error = isLate
     ? `it gave up waiting for ${awaited.title}, which "${awaited.ending}" ends`

@@ -57,10 +57,7 @@ export class VolumeDecider implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.volumes && event.kind === 'update') return [volumePrefix + event.key];
-    const isNewLevel =
-      event.table === Table.clusters &&
-      event.before?.lifecycle.level !== event.after?.lifecycle.level;
-    if (event.table === Table.nodes || event.table === Table.volumes || isNewLevel)
+    if (event.table === Table.nodes || event.table === Table.volumes)
       return [...this.allKeys(view)].flat();
     if (event.table === Table.services) {
       const hasSettings = [event.before, event.after].some((row) =>

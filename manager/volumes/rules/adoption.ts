@@ -138,7 +138,7 @@ function onlyNodeOf(view: StoreView, writers: readonly Writer[]): NodeRow | unde
   return nodes.length === 1 ? nodes[0] : undefined;
 }
 
-/** Tasks are evidence where the inventory is not: it lags behind a writer, and omits host paths and older nodes. */
+/** Tasks are evidence where the inventory is not: it lags behind a writer, and omits host paths. A description that 0.2.0 stored has none. */
 function holderOf(node: NodeRow, name: string, writers: readonly Writer[]): readonly Holder[] {
   const copy = copyOn(node, name);
   const isUnlisted = node.status.description?.volumes?.truncated !== false || isHostPath(name);

@@ -8,7 +8,6 @@ import {
   type BackupState,
   type BackupSuccess,
 } from '../../../proto/gen/objects.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -166,13 +165,12 @@ export function volumeSchedule(view: StoreView, coverage: Coverage): WantedSched
     volume.home.hadData &&
     backupRepository(view) !== undefined &&
     successAtLocation(view, volume.backups) === undefined;
-  // Below that level, a backup cannot record that it has stored the files.
-  const needsFiles = hasFeature(view, 'dumpScopes') && lacksFiles(view, volume, coverage);
+  const needsFiles = lacksFiles(view, volume, coverage);
   return {
     schedule,
     // Tasks stop only at the times that the user has chosen.
     isUrgent: (isLacking || needsFiles) && !isReplaced && mode !== 'stop',
-    isOptedOut: exclusion === 'optedOut' && hasFeature(view, 'risks'),
+    isOptedOut: exclusion === 'optedOut',
   };
 }
 

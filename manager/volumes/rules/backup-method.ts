@@ -1,5 +1,4 @@
 // What the backup of a volume stores: its files, a dump, or both.
-import { hasFeature } from '../../store/levels.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { BackupMode } from './backup-labels.ts';
@@ -43,11 +42,8 @@ export function isExtraDump({ series }: { readonly series: string }): boolean {
 }
 
 /** The value of `BackupSuccess.hasFiles`. */
-export function recordsFiles(
-  view: StoreView,
-  { fileName }: { readonly fileName: string },
-): boolean {
-  return hasFeature(view, 'dumpScopes') && fileName === '';
+export function recordsFiles({ fileName }: { readonly fileName: string }): boolean {
+  return fileName === '';
 }
 
 /** True if the volume's latest backup is a dump that does not replace its files. Release 0.4.0 stored one for every volume of a service. */

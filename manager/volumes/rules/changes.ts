@@ -11,7 +11,6 @@ import {
   type VolumeOperation,
   Table,
 } from '../../../proto/gen/objects.ts';
-import { hasFeature } from '../../store/levels.ts';
 import { holderId } from '../../store/node-machines.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -136,18 +135,16 @@ export function stopsTasks(volume: VolumeRow | undefined): boolean {
 
 /** Begins one operation on all of `volumes`, in place of one that has ended or gives way. The caller reads them with `readVolume`. */
 export function beginOperation(
-  view: StoreView,
   volumes: readonly VolumeRow[],
   fields: Partial<VolumeOperation> & Pick<VolumeOperation, 'id' | 'kind' | 'startedAtMs'>,
 ): readonly Op[] {
   return volumes.map((row) =>
-    putOperation(row.id, newVolumeOperation({ ...fields, followsId: succeededId(view, row) })),
+    putOperation(row.id, newVolumeOperation({ ...fields, followsId: succeededId(row) })),
   );
 }
 
-function succeededId(view: StoreView, { operation }: VolumeRow): string {
-  if (operation === undefined || !hasFeature(view, 'waitingOperations')) return '';
-  return operation.state === VolumeOperationState.operationDone ? operation.id : '';
+function succeededId({ operation }: VolumeRow): string {
+  return operation?.state === VolumeOperationState.operationDone ? operation.id : '';
 }
 
 /**
@@ -155,16 +152,14 @@ function succeededId(view: StoreView, { operation }: VolumeRow): string {
  * generation rises, which lets tasks start on that copy again.
  */
 export function failOperation(
-  view: StoreView,
   volume: VolumeRow,
-  { code, error }: Failure,
+  { code: errorCode, error }: Failure,
   clusterMs: number,
 ): readonly Op[] {
   const { id, home } = volume;
   const operation = activeOperation(volume);
   if (operation === undefined) return [];
   const state = VolumeOperationState.operationFailed;
-  const errorCode = hasFeature(view, 'statusCodes') ? code : '';
   const failed = putOperation(id, { ...operation, state, error, errorCode, endedAtMs: clusterMs });
   const maySeal = operation.kind === VolumeOperationKind.operationMove && stopsTasks(volume);
   return maySeal ? [failed, putHome(id, { ...home, generation: home.generation + 1 })] : [failed];

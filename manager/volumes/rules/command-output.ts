@@ -2,8 +2,6 @@
 import type { ErrorFields } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { splitCommandOutput } from '../../../common/pure/older-texts.ts';
-import { hasFeature } from '../../store/levels.ts';
-import type { StoreView } from '../../store/view.ts';
 
 interface StoredError {
   readonly error: string;
@@ -16,9 +14,8 @@ export interface ReportedError {
 }
 
 /** The stored form of an error that a node has reported. */
-export function storedError(view: StoreView, { message, fields }: ReportedError): StoredError {
+export function storedError({ message, fields }: ReportedError): StoredError {
   const error = message.slice(0, limits.taskTextLength).toWellFormed();
-  if (!hasFeature(view, 'statusCodes')) return { error, output: '' };
   const length = fields?.['outputLength'];
   if (typeof length !== 'number') return splitCommandOutput(error);
   if (length === 0) return { error, output: '' };

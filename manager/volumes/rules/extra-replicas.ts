@@ -1,6 +1,5 @@
 // A service that is exclusive by default can be scaled. Only its first slot may use the home's copy.
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, whyUnplaced } from '../../store/task-state.ts';
@@ -96,5 +95,5 @@ function extraUses(view: StoreView, task: TaskRow): readonly VolumeUse[] {
 
 function isGuarded(view: StoreView, { serviceId }: TaskRow): boolean {
   const spec = view.service(serviceId)?.current.spec;
-  return spec !== undefined && firstSlotOf(spec) !== undefined && hasFeature(view, 'singleWriters');
+  return spec !== undefined && firstSlotOf(spec) !== undefined;
 }

@@ -2,7 +2,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { serverOfLocation } from '../../../common/pure/storage-server.ts';
 import type { BackupResult } from '../../../proto/gen/backups.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupRepository, type Taken } from './backups.ts';
@@ -18,7 +17,6 @@ export function reportedStorage(
   result: BackupResult,
   byNodeId: string,
 ): Pick<Taken, 'storageHost' | 'storageNode'> {
-  if (!hasFeature(view, 'risks')) return {};
   const storageHost = result.storageHost.slice(0, hostLengthMax).toWellFormed();
   // A service's data need not be on the node whose port was used.
   if (storageService(view) !== undefined) return { storageHost };

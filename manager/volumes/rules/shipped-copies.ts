@@ -1,5 +1,4 @@
 // Writable copies of a project's files. A task fills such a volume again on any new home.
-import { hasFeature } from '../../store/levels.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf, copyOn, homeNode } from './copies.ts';
@@ -17,14 +16,14 @@ export function holdsOnlyShipped(view: StoreView, row: VolumeRow | undefined): b
   const home = homeNode(view, row);
   const isUnchanged = home
     ? copyOn(home, row.id)?.isOnlyShipped === true
-    : hasFeature(view, 'vanishedData') && copiesOf(view, row.id).length === 0;
+    : copiesOf(view, row.id).length === 0;
   return isUnchanged && getsShippedFiles(view, row.id);
 }
 
 /** True when, by the home's last report, the next task would get the same files on any other node. */
 export function mayFailOver(view: StoreView, row: VolumeRow): boolean {
   const { id, home } = row;
-  if (!hasFeature(view, 'copyFailover') || home.hadData || home.standby) return false;
+  if (home.hadData || home.standby) return false;
   // A finished job creates no copy on the node that it has failed over to.
   const isUnused = home.generation > 1 && !home.established && row.operation === undefined;
   if (!(copyOn(homeNode(view, row), id)?.isReplaceable ?? isUnused)) return false;

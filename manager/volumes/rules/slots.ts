@@ -9,7 +9,6 @@ import { MountType, newMount, type ServiceSpec } from '../../../proto/gen/specs.
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { mountsKey, nameKey } from '../../store/buckets.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { nodeHasFeature, hasFeature } from '../../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { mountingKey, volumeKey, type SlotRow } from '../../store/tables/slots.ts';
 import { stackKey } from '../../store/tables/stacks.ts';
@@ -22,7 +21,7 @@ const none: readonly never[] = [];
 
 /** True for a service of `shoal deploy`, unless it is a job. */
 export function keepsSlots(view: StoreView, spec: ServiceSpec): boolean {
-  return isDeployed(view, spec) && hasFeature(view, 'slotIdentities') && !isJobSpec(spec);
+  return isDeployed(view, spec) && !isJobSpec(spec);
 }
 
 /** `shop_db.1`. A global service has the node's id in place of the number. */
@@ -215,21 +214,20 @@ export function imageVolumesOfStack(view: StoreView, stack: string): readonly st
   return rows.flatMap(({ identity }) => identity.volumes.map(({ name }) => name));
 }
 
-/** The image's volumes that end with a running task, because its node or a manager is older than 0.4.0. */
+/** The image's volumes that end with a running task, because a release before 0.4.0 started it and its node has not reported them since. */
 export function unkeptPathsOf(
   view: StoreView,
-  { id, job }: ServiceRow,
+  { id }: ServiceRow,
 ): { readonly paths: string; readonly sinceMs: number } | undefined {
-  for (const task of job === undefined ? view.tasksOfService(id) : []) {
+  for (const task of view.tasksOfService(id)) {
     const paths = isLive(task) ? anonymousVolumesIn(task.message) : undefined;
-    const { levelMax = 0 } = view.node(task.nodeId)?.status.description ?? {};
-    const isKept = hasFeature(view, 'slotIdentities') && nodeHasFeature(levelMax, 'slotIdentities');
-    if (paths !== undefined && !isKept) return { paths, sinceMs: task.runningSinceMs };
+    if (paths !== undefined && hasUnrecordedVolumes(view, task))
+      return { paths, sinceMs: task.runningSinceMs };
   }
   return undefined;
 }
 
-/** True for a task from before level 4 whose anonymous volumes have no home yet, as in the middle of an upgrade. */
+/** True for a task that a release before 0.4.0 started, until its node has reported its anonymous volumes and they have a home. */
 export function hasUnrecordedVolumes(view: StoreView, task: TaskRow): boolean {
   const paths = anonymousVolumesIn(task.message)?.split(', ');
   const spec = view.service(task.serviceId)?.current.spec;

@@ -4,13 +4,11 @@ import { databaseOfImage, needsNoSave } from '../../../common/pure/databases.ts'
 import { limits } from '../../../common/pure/limits.ts';
 import type { CheckpointVolume } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { slotsBoundTo } from './users.ts';
 
 /** What to store of a node's `BackupResult.unsaved`. */
-export function storedUnsaved(view: StoreView, unsaved: string | undefined): string | undefined {
-  if (!hasFeature(view, 'memorySaves')) return undefined;
+export function storedUnsaved(unsaved: string | undefined): string | undefined {
   return unsaved?.slice(0, limits.taskTextLength).toWellFormed();
 }
 

@@ -7,7 +7,6 @@ import {
   type VolumeHome,
   type VolumeInventory,
 } from '../../../proto/gen/objects.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { endAcceptances } from './acceptances.ts';
@@ -57,7 +56,7 @@ export function dataChange(
   row: VolumeRow,
   clusterMs: number,
 ): { readonly action: string; readonly home: VolumeHome } | undefined {
-  if (!hasFeature(view, 'vanishedData') || begunOperation(row) !== undefined) return undefined;
+  if (begunOperation(row) !== undefined) return undefined;
   if (isOnlyInImages(view, row)) return undefined;
   const { id, home } = row;
   const copy = copyOn(homeNode(view, row), id);

@@ -58,7 +58,7 @@ class Swap {
       const why = whyStandbyNeeded(this.#view, [row]);
       if (why !== undefined) throw refused(why);
       const copy = { node, copyId: this.#parts.newSetId() };
-      return [putHome(row.id, replaceStandby(this.#view, row, copy, nowMs))];
+      return [putHome(row.id, replaceStandby(row, copy, nowMs))];
     });
   }
 

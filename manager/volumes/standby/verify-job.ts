@@ -18,7 +18,7 @@ import type { StoreView } from '../../store/view.ts';
 import { activeOperation, putHome, readVolume } from '../rules/changes.ts';
 import { isInSync, liveReports } from '../rules/standby/pairs.ts';
 import { withDifference } from '../rules/standby/transitions.ts';
-import { nodesOf, olderPart, withComparison } from '../rules/standby/trust.ts';
+import { withComparison } from '../rules/standby/trust.ts';
 import { volumeRow } from '../rules/users.ts';
 import { whilePairsExist, type PairJobParts } from './care-job.ts';
 import { chunkBytes, findDifference, type Range } from './compare-copies.ts';
@@ -75,7 +75,7 @@ function isComparable(view: StoreView, row: VolumeRow): boolean {
   const hasGrown = Object.values(liveReports(view, row)).every(
     (report) => (report?.sizeBytes ?? 0) >= (row.home.standby?.sizeBytes ?? 0),
   );
-  return isIdle && hasGrown && olderPart(view, nodesOf(view, row)) === undefined;
+  return isIdle && hasGrown;
 }
 
 /** Pairs that cannot fail over come first, and those that cannot be read last. */

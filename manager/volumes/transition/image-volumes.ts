@@ -19,7 +19,7 @@ export function* imageVolumes(transition: Transition): Iterable<Finding> {
     }
     const unkept = before && unkeptPathsOf(view, before);
     if (unkept === undefined) continue;
-    const text = `${name} loses its data in ${unkept.paths}, a VOLUME of its image. To keep it, first upgrade all managers and the service's nodes.`;
+    const text = `${name} loses its data in ${unkept.paths}, a VOLUME of its image. To keep it, wait until the service's nodes have connected and reported that volume.`;
     yield { effect: 'ask', service: name, id: `image-volume/${name}`, text };
   }
 }

@@ -22,7 +22,6 @@ import {
   volumeOf,
 } from '../rules/writers.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
 import { candidatesOf, runsNoServer } from '../rules/servers.ts';
@@ -36,28 +35,23 @@ export function* extraReplicas(transition: Transition): Iterable<Finding> {
     if (copies !== undefined) yield { effect: 'refuse', service, text: copies };
     const conflict = action === 'unchanged' ? unappliedWarning(view, before) : undefined;
     if (conflict !== undefined) yield { effect: 'warn', service, text: conflict };
-    if (kind !== 'update' || isGuarded(view, change)) yield* commonWriters(transition, change);
+    // Outside a release, only a deployed service is checked.
+    if (kind !== 'update' || (before && isTranslated(change.spec)))
+      yield* commonWriters(transition, change);
   }
 }
 
-/** Outside a release, only a deployed service is checked. Below its level, a changed policy label is the user's choice. */
-function isGuarded(view: StoreView, { spec, before }: ServiceChange): boolean {
-  if (before === undefined || !isTranslated(spec)) return false;
-  const isChosen = labelledPolicy(spec) !== labelledPolicy(before.current.spec);
-  return !isChosen || hasFeature(view, 'singleWriters') || !allowsWriters(spec, true);
-}
-
 function commonWriters({ view, kind }: Transition, change: ServiceChange): readonly Finding[] {
-  const { name: service, action, spec, before, volumeFacts } = change;
+  const { name: service, action, spec, before } = change;
   const isChanged = action !== 'unchanged' && action !== 'restart';
   const known = knownDatabases(view, change);
   const isHarmless = isAllowed(change) || (known.size === 0 && runsNoServer(spec));
-  const risk = isHarmless ? undefined : databaseRisk(view, spec, known);
-  if (risk === undefined)
-    return isChanged ? sharingNotes(change).map((text) => ({ effect: 'warn', service, text })) : [];
+  const text = isHarmless ? undefined : databaseRisk(view, spec, known);
+  if (text === undefined)
+    return isChanged
+      ? sharingNotes(change).map((note) => ({ effect: 'warn', service, text: note }))
+      : [];
   const isOld = kind !== 'deploy' && before && !addsRisk(view, spec, before.current.spec);
-  const hint = volumeFacts || kind !== 'deploy' ? '' : ' (if it is set, upgrade the shoal command)';
-  const text = risk + hint;
   if (!isChanged || isOld) return [{ effect: 'warn', service, text }];
   // A path alone is reason enough to refuse a change, but not to block the way back from a failed one.
   const isSecondWriter = known.size > 0 && !hasSeparateCopies(spec);

@@ -41,12 +41,12 @@ const texts = [note, ...commandErrors, `expanding env failed: ${output}`];
 const json = (value) => JSON.stringify(value, (_, one) => (one instanceof Map ? [...one] : one));
 
 /** A cluster with an unhealthy task, and a volume whose operation has failed for each error of a command. */
-function plantedCluster(level) {
-  const rig = new HomesRig(level);
+function plantedCluster() {
+  const rig = new HomesRig();
   for (const [at, error] of commandErrors.entries()) {
     rig.create(`db${at}`, { mounts: [`data${at}`] });
     const operation = { id: `o${at}`, kind: VolumeOperationKind.operationRestore };
-    rig.fixture.change({ ops: beginOperation(rig.view, [rig.volume(`data${at}`)], operation) });
+    rig.fixture.change({ ops: beginOperation([rig.volume(`data${at}`)], operation) });
     rig.failOperation(`node n1: ${error}`, `data${at}`);
   }
   rig.create('web', { mounts: [] });
@@ -107,8 +107,8 @@ function daemonLog() {
   );
 }
 
-test.each([3, 4])('at level %i, only the roles that read logs get the output', async (level) => {
-  const { rig, task, events, problems } = plantedCluster(level);
+test('only the roles that read logs get the output', async () => {
+  const { rig, task, events, problems } = plantedCluster();
   const { status } = taskView(task, rig.view);
   expect(status).toMatchObject({ message: `started; ${note}`, output: note });
   for (const text of [note, ...commandErrors])
@@ -131,31 +131,24 @@ test.each([3, 4])('at level %i, only the roles that read logs get the output', a
   }
 });
 
-test.each([
-  [3, { message: `started; ${note}`, output: '' }, ''],
-  [4, { message: 'started', output: note }, 'failed'],
-])('level %i stores only its own fields, and a repeated report once', (level, fields, code) => {
-  const { rig, task, report } = plantedCluster(level);
-  expect(task).toMatchObject(fields);
+test("a task's output is stored apart, and a repeated report once", () => {
+  const { rig, task, report } = plantedCluster();
+  expect(task).toMatchObject({ message: 'started', output: note });
   expect(report()).toEqual([]);
-  expect(rig.volume('data0').operation.errorCode).toBe(code);
+  expect(rig.volume('data0').operation.errorCode).toBe('failed');
 });
 
-test.each([3, 4])(
-  "level %i keeps a command's whole error, and level 4 its output apart",
-  (level) => {
-    const { view } = new HomesRig(level);
-    for (const text of commandErrors.map((one) => `node n1: ${one}`)) {
-      const stored = storedError(view, { message: text });
-      expect(stored.output).toBe(level === 4 ? output : '');
-      expect(errorWithOutput(stored)).toBe(text);
-    }
-  },
-);
+test("a command's output is found in a stored error, which has no fields", () => {
+  for (const text of commandErrors.map((one) => `node n1: ${one}`)) {
+    const stored = storedError({ message: text });
+    expect(stored.output).toBe(output);
+    expect(errorWithOutput(stored)).toBe(text);
+  }
+});
 
 test("a command's output is found by its length, whatever precedes it", () => {
   const { fields } = commandError('backup', 1, output);
-  const stored = storedError(new HomesRig(4).view, { message: `other: words: ${output}`, fields });
+  const stored = storedError({ message: `other: words: ${output}`, fields });
   expect(stored).toEqual({ error: 'other: words', output });
 });
 

@@ -39,11 +39,13 @@ function stepOf({ kind, value }) {
   return kind === 'backUp' ? passNames[value.pass] : kind;
 }
 
+const backgroundSteps = new Set(['prune', 'inspect', 'readData']);
+
 /** A leader with its deciders and its control API on n1, and nodes whose restic jobs are scripted. It starts at midnight UTC. */
 export class BackupsRig extends HomesRig {
   readonly clock = new VirtualClock({ wallStartMs: this.fixture.wallMs });
   readonly proposer = new StoreProposer(this.fixture);
-  /** Each job as `KIND@NODE`, or for a backup as `PASS@NODE`. */
+  /** Each job as `KIND@NODE`, or for a backup as `PASS@NODE`. Prunes and the checks of repositories are left out. */
   steps = [];
   /** The jobs in full, with the tasks of `db` that ran when each began. */
   jobs = [];
@@ -177,7 +179,7 @@ export class BackupsRig extends HomesRig {
     const { repository, job } = decodeBackupJob(request);
     const step = stepOf(job);
     const running = this.serviceNamed('db') && this.running('db');
-    if (step !== 'prune') this.steps.push(`${step}@${nodeId}`);
+    if (!backgroundSteps.has(step)) this.steps.push(`${step}@${nodeId}`);
     if (step !== 'prune') this.jobs.push({ step, nodeId, repository, running, ...job.value });
     let isRead = false;
     const read = async () => {

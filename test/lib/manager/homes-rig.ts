@@ -195,7 +195,6 @@ export class HomesRig extends DeciderRig {
   failOperation(error, name = 'data') {
     this.#commit(
       failOperation(
-        this.view,
         this.volume(name),
         { code: operationErrorCode(error), error },
         this.fixture.wallMs,

@@ -204,7 +204,7 @@ export class RestoreRig extends ReleasesRig {
     const [row, { wallMs }] = [this.volume(name), this.fixture];
     const done = { ...row.operation, state: VolumeOperationState.operationDone };
     const ops = error
-      ? failOperation(this.view, row, { code: operationErrorCode(error), error }, wallMs)
+      ? failOperation(row, { code: operationErrorCode(error), error }, wallMs)
       : [
           putOperation(name, done),
           setPlainHome(this.view, name, this.view.node(done.toNodeId), wallMs),

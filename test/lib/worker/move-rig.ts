@@ -112,7 +112,7 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
     const kind = VolumeOperationKind.operationMove;
     const fields = { id: `move${this.#moves}`, kind, startedAtMs: 1, toNodeId, overwrite };
     this.proposer.fixture.change({
-      ops: [...beginOperation(this.proposer.view, this.volumes, fields)],
+      ops: [...beginOperation(this.volumes, fields)],
     });
   }
 

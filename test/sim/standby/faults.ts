@@ -83,12 +83,7 @@ export function replace({ managers, nodes, home, standby, network, clock }: Worl
   managers.write((row) =>
     putHome(
       row.id,
-      replaceStandby(
-        managers.rig.view,
-        row,
-        { node: third, copyId: `c${network.newId()}` },
-        clock.wallMs(),
-      ),
+      replaceStandby(row, { node: third, copyId: `c${network.newId()}` }, clock.wallMs()),
     ),
   );
 }

@@ -33,7 +33,7 @@ export const questionTexts: readonly PlanQuestion[] = [
   ),
   planQuestion(
     'image-volume/SERVICE',
-    "A service would lose the data in a `VOLUME` of its image, because a manager or the service's node runs a version of Shoal that cannot keep it.",
+    'A service would lose the data in a `VOLUME` of its image, because its container dates from an early release of Shoal, and its node has not reported that volume since the upgrade.',
   ),
   planQuestion(
     'rename/SERVICE/VOLUME',

@@ -87,7 +87,7 @@ export function beginPairs(
   const minors = freeMinors(view);
   const adding = [...added].flatMap(([id, sizeBytes], index) => {
     const minor = minors[index] ?? 0;
-    const check = checkOfNew(view, [node, offer.standby], start.startedAtMs);
+    const check = checkOfNew(start.startedAtMs);
     const standby = newPair(offer.standby, { minor, sizeBytes, check, sinceMs: start.startedAtMs });
     const home = { ...rowAt(view, id, node).home, standby };
     return volumeRow(view, id) === undefined

@@ -19,7 +19,7 @@ export function doubtPairs(view: StoreView): readonly (readonly Op[])[] {
     const isFilling = pair.phase === StandbyPhase.standbyFilling;
     const standby = isFilling ? undefined : { ...pair, ...flags, epoch: pair.epoch + 1 };
     // The generation stays, so that a copy from a later commit is still recognized as newer.
-    const failed = failOperation(view, row, failure, view.clusterMs).slice(0, 1);
+    const failed = failOperation(row, failure, view.clusterMs).slice(0, 1);
     return [[putHome(id, { ...home, standby }), ...failed]];
   });
 }

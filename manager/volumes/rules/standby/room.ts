@@ -1,6 +1,5 @@
 // Whether a node can hold another copy of a pair.
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { Capability } from '../../../../common/pure/capabilities.ts';
 import { Table } from '../../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
@@ -14,10 +13,9 @@ const spareBytes = 128 * 1024 * 1024;
 
 /** Returns why the node, be it the home or the standby, cannot reserve `bytes` more. The text does not name the node. */
 export function whyNoCopy(view: StoreView, node: NodeRow, bytes: number): string | undefined {
-  const { capabilities = [], standby } = node.status.description ?? {};
+  const standby = node.status.description?.standby;
   if (nodeIs(node, 'suspect', 'down')) return 'it is down';
   if (!isReporting(node)) return 'it or its Docker Engine does not respond';
-  if (!capabilities.includes(Capability.standbys)) return 'it runs an older release of Shoal';
   if (standby === undefined) return 'it has not reported yet whether it has DRBD';
   if (standby.error !== '') return standby.error;
   const free = unreservedBytes(view, node);

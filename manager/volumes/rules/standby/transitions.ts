@@ -71,7 +71,7 @@ export function changePairs(
     if (refusal !== '') return { refusal };
     ops.push(putHome(name, changed(row.home, pair, change, clusterMs)));
     if (change === PairChange.pairPromote && !movesTo(row, nodeId))
-      ops.push(...interrupt(view, row, clusterMs));
+      ops.push(...interrupt(row, clusterMs));
     where = pair.nodeName;
   }
   const reads = names.flatMap((name) => readVolume(view, name));
@@ -177,9 +177,9 @@ function movesTo(row: VolumeRow, nodeId: string): boolean {
 }
 
 /** Fails the operation that counted on the former home. The caller writes the home, with a new generation. */
-function interrupt(view: StoreView, row: VolumeRow, clusterMs: number): readonly Op[] {
+function interrupt(row: VolumeRow, clusterMs: number): readonly Op[] {
   const error = 'a copy of the volume was promoted in the meantime';
-  return failOperation(view, row, { code: 'failed', error }, clusterMs).slice(0, 1);
+  return failOperation(row, { code: 'failed', error }, clusterMs).slice(0, 1);
 }
 
 /** The home after a comparison has found a difference. The standby then disconnects, and keeps its image as it is. */
@@ -196,7 +196,6 @@ export function withDifference(home: VolumeHome, atBytes: number, clusterMs: num
  * caller first checks that the pair is not doubted, and that the home serves from an `UpToDate` disk.
  */
 export function replaceStandby(
-  view: StoreView,
   row: VolumeRow,
   { node, copyId }: { readonly node: NodeRow; readonly copyId: string },
   clusterMs: number,
@@ -205,7 +204,7 @@ export function replaceStandby(
   const pair = home.standby;
   if (pair === undefined) return home;
   const place = { nodeId: node.id, nodeName: nodeName(node), standbyCopyId: copyId };
-  const check = checkOfNew(view, [homeNode(view, row), node], clusterMs);
+  const check = checkOfNew(clusterMs);
   const state = { isInSync: false, isHandingOver: false, sinceMs: clusterMs, check };
   return {
     ...home,
@@ -229,7 +228,8 @@ export function forcePromotion(
   const { home } = row;
   if (home.standby === undefined) return [];
   const flags = { isInSync: false, isHandingOver: false, isDoubted: false, isForced: true };
-  const check = checkOfNew(view, [homeNode(view, row), standbyNode(view, row)], clusterMs);
+  // A removed node cannot take part in the resync that would make the copies equal.
+  const check = homeNode(view, row) && standbyNode(view, row) && checkOfNew(clusterMs);
   const pair = raised(home.standby, { ...flags, check, sinceMs: clusterMs }, clusterMs);
   const next =
     nodeId === home.nodeId
@@ -237,5 +237,5 @@ export function forcePromotion(
       : swapped(home, { ...pair, homeCopyId: copyId }, clusterMs);
   const other = nodeId === home.nodeId ? pair.standbyCopyId : pair.homeCopyId;
   const givenUpCopyIds = [...home.givenUpCopyIds, other].slice(-givenUpMax);
-  return [putHome(row.id, { ...next, givenUpCopyIds }), ...interrupt(view, row, clusterMs)];
+  return [putHome(row.id, { ...next, givenUpCopyIds }), ...interrupt(row, clusterMs)];
 }

@@ -1,41 +1,18 @@
 // Whether the standby's copy can be believed to equal the home's. DRBD's own word is not enough for that.
-import { Capability } from '../../../../common/pure/capabilities.ts';
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import { newStandbyCheck, type StandbyCheck } from '../../../../proto/gen/objects.ts';
-import { hasFeature } from '../../../store/levels.ts';
-import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { homeName, homeNode, nodeName, nodeRefOf } from '../copies.ts';
-import { standbyName, standbyNode } from './pairs.ts';
+import { homeName, nodeRefOf } from '../copies.ts';
+import { standbyName } from './pairs.ts';
 
 export interface Obstacle {
   readonly why: string;
   readonly remedy: string;
 }
 
-type Nodes = readonly (NodeRow | undefined)[];
-
-/** What still runs 0.4.0, which neither flushes a resync nor compares copies. Undefined if nothing does. */
-export function olderPart(view: StoreView, nodes: Nodes): string | undefined {
-  if (!hasFeature(view, 'standbyChecks')) return 'a manager';
-  const older = nodes.find(
-    (node) => node && !node.status.description?.capabilities.includes(Capability.standbyChecks),
-  );
-  return older && nodeName(older);
-}
-
-export function nodesOf(view: StoreView, row: VolumeRow): Nodes {
-  return [homeNode(view, row), standbyNode(view, row)];
-}
-
-/** The check of a pair whose standby begins empty. */
-export function checkOfNew(
-  view: StoreView,
-  nodes: Nodes,
-  startedAtMs: number,
-): StandbyCheck | undefined {
-  if (nodes.includes(undefined) || olderPart(view, nodes) !== undefined) return undefined;
+/** The check of a pair whose standby begins empty. A pair that 0.4.0 stored has none, and is untrusted until its copies are compared. */
+export function checkOfNew(startedAtMs: number): StandbyCheck {
   return newStandbyCheck({ isTrusted: true, startedAtMs });
 }
 
@@ -56,13 +33,9 @@ export function whyUntrusted(view: StoreView, row: VolumeRow): Obstacle | undefi
       remedy: `caches can hide the damage, so stop the service, run "sync; echo 3 >/proc/sys/vm/drop_caches" on ${home}, start the service and check all data, as with a full dump. If it is sound, run ${choose(row.home.nodeId)}. Otherwise restore a backup, or run ${choose(row.home.standby?.nodeId)}, which loses the writes since the difference was found`,
     };
   }
-  const older = olderPart(view, nodesOf(view, row));
   return {
     why: `the copy of ${row.id} on ${standbyName(view, row)} has not been verified, and may lack data`,
-    remedy:
-      older === undefined
-        ? `wait for the comparison, which "shoal volume standby verify ${shellQuote(row.id)}" follows`
-        : `run "shoal cluster upgrade", because ${older} runs an older release`,
+    remedy: `wait for the comparison, which "shoal volume standby verify ${shellQuote(row.id)}" follows`,
   };
 }
 

@@ -109,7 +109,7 @@ class Rig extends MoveRig<EngineVolumeHost> {
     const kind = objects.VolumeOperationKind.operationMove;
     const fields = { id: `c${conversion}`, kind, startedAtMs: 1, toNodeId: 'a', conversion };
     this.proposer.fixture.change({
-      ops: [...pairs, ...beginOperation(this.proposer.view, this.volumes, fields)],
+      ops: [...pairs, ...beginOperation(this.volumes, fields)],
     });
     await vi.waitUntil(() => !this.isMoving, slow);
     await this.nodesIdle();

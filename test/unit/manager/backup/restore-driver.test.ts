@@ -209,7 +209,7 @@ test('a move in the backup is dropped, and a release continues with a new deadli
   const started = await rig.deployWith({ db, app: { image: 'app:2' } }, 'start');
   rig.run();
   const move = { id: 'm', kind: VolumeOperationKind.operationMove, toNodeId: 'n1', startedAtMs: 1 };
-  rig.fixture.change({ ops: beginOperation(rig.view, [rig.volume('data')], move) });
+  rig.fixture.change({ ops: beginOperation([rig.volume('data')], move) });
   await rig.restore();
   expect(rig.restoring()).toEqual(['data@new']);
   await rig.end('data');

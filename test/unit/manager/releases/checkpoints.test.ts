@@ -501,13 +501,10 @@ test('the plan names what is left out', async () => {
   );
 });
 
-test.each([
-  ['is down', (rig) => rig.nodeState(rig.home.nodeId, NodeState.nodeDown)],
-  ['needs a newer version', (rig) => rig.nodeDescription(rig.home.nodeId, { capabilities: [] })],
-])('a node that %s is named before anything starts', async (text, spoil) => {
+test('a node that is down is named before anything starts', async () => {
   const rig = await deployed();
-  spoil(rig);
-  expect((await rig.plan(app(2), mode())).Checkpoint.Reason).toContain(`which ${text}`);
+  rig.nodeState(rig.home.nodeId, NodeState.nodeDown);
+  expect((await rig.plan(app(2), mode())).Checkpoint.Reason).toContain('which is down');
   await expect(rig.start(app(2), mode('required'))).rejects.toThrow(
     'cannot take a checkpoint: volume shop_data is on',
   );

@@ -112,14 +112,6 @@ test.for(['diskFull', 'failedPrecondition'])(
   },
 );
 
-test('no files are prepared while a manager may be too old to send them', async () => {
-  using rig = new FetchRig({ level: 5 });
-  const edited = await editedSite(rig);
-  rig.lead();
-  expect(await rig.verdict(await rig.start(edited))).toMatchObject({ State: 'succeeded' });
-  expect(rig.asked.join()).not.toContain('files');
-});
-
 test('a pull that never ends fails the release at its deadline', async () => {
   using rig = await deployed();
   rig.fetch = () => new Promise(() => undefined);
@@ -149,16 +141,6 @@ test('the default deadline counts a pull only once it stands still', async () =>
   rig.progress = () => `fetching web: ${rig.nowMs % 7}B of 1GiB`;
   expect([await after(9), await after(4)]).toEqual(['running', 'rolled-back']);
   expect((await rig.status(2)).Failure.Cause).toMatch(/\(fetching web: \dB of 1GiB\)$/);
-});
-
-test('nodes of an older release are not asked', async () => {
-  using rig = await deployed();
-  for (const { id, status } of rig.view.nodes()) {
-    const capabilities = status.description.capabilities.filter((one) => one !== 'image-fetches');
-    rig.nodeDescription(id, { capabilities });
-  }
-  expect(await rig.verdict(await rig.start(stack(2)))).toMatchObject({ State: 'succeeded' });
-  expect(rig.asked).toEqual([]);
 });
 
 test('a node without room is not asked, although it has the fewest tasks', async () => {

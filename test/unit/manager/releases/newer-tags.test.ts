@@ -29,18 +29,6 @@ describe('newer tags', () => {
     expect((await check())[1]).toEqual(['up-to-date', { State: 'unknown', Reason }]);
   });
 
-  test('are shown but not stored beside a manager of 0.6.0', async () => {
-    rig = new UpdatesRig({ level: 6 });
-    rig.listed = ['5.130.2', '6.0.3'];
-    await rig.schedule(blog, keyed('notify'), {});
-    await rig.live(2);
-    expect([(await check())[1], (await stored())[1], rig.messages]).toEqual([
-      ['up-to-date', found],
-      ['up-to-date', undefined],
-      [],
-    ]);
-  });
-
   test.each(['notify', atOnce])('are mentioned once by "%s", and never applied', async (mode) => {
     await rig.schedule(blog, keyed(mode), {});
     for (const listed of [

@@ -4,7 +4,6 @@ import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.t
 import { anonymousVolumeFindings } from '../../../../manager/reports/problems/anonymous-volumes.ts';
 import { tasksOfSlotRow } from '../../../../manager/volumes/rules/slots.ts';
 import { slotsUsing } from '../../../../manager/volumes/rules/users.ts';
-import { whyNotDestination } from '../../../../manager/volumes/placement/destination.ts';
 import { identityChange } from '../../../../manager/agents/dispatcher/slot-identity.ts';
 import { activeOperation } from '../../../../manager/volumes/rules/changes.ts';
 import { volumeHoldOf } from '../../../../manager/volumes/rules/gate.ts';
@@ -277,18 +276,6 @@ describe('a container from before level 4', () => {
     expect(findings(rig)).toEqual([]);
   });
 
-  it('moves its anonymous volume to no node of 0.3.0, which would not list it', async () => {
-    const rig = rigWith();
-    await rig.deploy({ app: {} });
-    rig.identify(tasksOf(rig)[0], inherited);
-    const why = (levelMax) => {
-      rig.nodeDescription('n2', { levelMax });
-      const { view } = rig;
-      return whyNotDestination(view, [view.row(Table.volumes, anonymous)], view.node('n2'));
-    };
-    expect([why(3), why(4)]).toEqual(['it runs an older release of Shoal', undefined]);
-  });
-
   it('waits for its node while its anonymous volume has no home yet', async () => {
     const rig = rigWith();
     await rig.deploy({ app: {} });
@@ -298,6 +285,18 @@ describe('a container from before level 4', () => {
     rig.nodeState('n1', NodeState.nodeDown);
     rig.run(60_000);
     expect(tasksOf(rig)).toMatchObject([{ id }]);
+  });
+
+  it('makes a plan ask until its node has reported its anonymous volume', async () => {
+    const rig = rigWith('app:2');
+    await rig.deploy({ app: {} });
+    const [{ id }] = tasksOf(rig);
+    const value = newTaskStatus({ state: TaskState.running, message: startedMessage(['/files']) });
+    rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
+    const questions = async () => (await rig.plan({ app: { image: 'app:2' } })).Questions;
+    expect(await questions()).toMatchObject([{ ID: 'image-volume/app' }]);
+    rig.identify(tasksOf(rig)[0], inherited);
+    expect(await questions()).toEqual([]);
   });
 
   it('is named for a day if an older leader has replaced it without its data', async () => {

@@ -404,7 +404,7 @@ describe('after a failure', () => {
     world.rig.begin('b');
     await world.clock.advance(5000);
     const ops = world.rig.volumes.flatMap((row) =>
-      failOperation({ level: 4 }, row, { code: 'cancelled', error: 'cancelled' }, 2),
+      failOperation(row, { code: 'cancelled', error: 'cancelled' }, 2),
     );
     world.rig.proposer.fixture.change({ ops });
     expect(await world.ended()).toEqual({ home: 'a', generation: 2, error: 'cancelled' });

@@ -557,7 +557,7 @@ test('a move that keeps a service stopped is named', () => {
     toNodeId: 'n3',
     startedAtMs: 1,
   };
-  rig.fixture.change({ ops: beginOperation(rig.view, [rig.volume()], operation) });
+  rig.fixture.change({ ops: beginOperation([rig.volume()], operation) });
   rig.run(minuteMs);
   rig.stopForOperation();
   rig.run(10_000);

@@ -10,9 +10,8 @@ const dayMs = 24 * hourMs;
 const location = 's3:host/bucket/volume-data';
 
 /** A volume on n2 with one backup. */
-async function backedUp(labels = {}, levelMax = 4) {
+async function backedUp(labels = {}) {
   const rig = new BackupsRig();
-  rig.nodeDescription('n2', { levelMax });
   await rig.setRepository();
   await rig.deploy(labels);
   await rig.backUp();
@@ -109,7 +108,6 @@ describe('the checks of backups', () => {
     [[false, true], true],
   ])("read the cluster's backup after the quick requests %j: %s", async (requests, reads) => {
     const rig = new BackupsRig();
-    rig.nodeDescription('n1', { levelMax: 5 });
     await rig.setRepository();
     await rig.resign();
     for (const isQuick of requests) await rig.backups.requestCluster(admin, isQuick);

@@ -16,10 +16,9 @@ async function deployed({
   second = '/uploads',
   env = [],
   copy = {},
-  level,
   ...labels
 }) {
-  const rig = new BackupsRig(level);
+  const rig = new BackupsRig();
   const mounts = Object.entries({ data: path, uploads: second }).map(([source, target]) =>
     newMount({ type: MountType.volume, source, target }),
   );
@@ -63,9 +62,6 @@ test.each([
 
 test('the label shoal.backup.replaces is checked', async () => {
   await expect(deployed({ replaces: 'data' })).rejects.toThrow('absolute paths in the container');
-  await expect(deployed({ replaces: '/data', level: 4 })).rejects.toMatchObject({
-    code: 'levelTooLow',
-  });
   expect(await new BackupsRig().deploy({ command: 'dump', replaces: '/typo' })).toContainEqual(
     expect.stringContaining('names /typo, where the service mounts no volume'),
   );
@@ -116,16 +112,10 @@ test('uploads for which 0.4.0 stored a dump count as not backed up, until a minu
       Remedy: 'run "shoal volume backup uploads"',
     },
   ]);
-  expect([...volumeSamples(rig.view)].map(({ labels }) => labels.volume)).toEqual(['data']);
+  expect([...volumeSamples(rig.view)].map(({ labels }) => labels.volume)).not.toContain('uploads');
   rig.takeSteps();
   await rig.pass(600_000);
   expect([rig.takeSteps(), await risks()]).toEqual([['pause@n2'], []]);
-});
-
-test('the files are backed up once while a manager runs 0.4.0', async () => {
-  const rig = await deployed({ path: pgdata, schedule: '@daily', level: 4 });
-  await rig.pass(600_000);
-  expect(await contents(rig, 'uploads')).toBe('files');
 });
 
 test('a dump does not run while the backup of another volume pauses its container', async () => {

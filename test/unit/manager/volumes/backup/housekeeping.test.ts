@@ -24,25 +24,19 @@ test('a manual backup does not stand in for the scheduled one that becomes due w
   ]);
 });
 
-test.each([
-  ['tooBusy', 'the cause'],
-  ['notImplemented', 'runs an older release'],
-])(
-  'housekeeping that fails with %s is a note, and a problem after two days',
-  async (code, text) => {
-    const rig = await setUp();
-    rig.hooks.forget = fails(code, 'the cause');
-    const reason = expect.stringContaining(text);
-    expect(await rig.backUp()).toMatchObject({ Failed: false, Error: '', NotPruned: reason });
-    await rig.changeLeader(47 * hourMs);
-    expect(rig.problems()).toEqual([]);
-    await rig.changeLeader(2 * hourMs);
-    expect(rig.problems()).toMatchObject([{ Message: reason }]);
-    rig.hooks = {};
-    expect((await rig.backUp()).NotPruned).toBeUndefined();
-    expect(rig.problems()).toEqual([]);
-  },
-);
+test('housekeeping that fails is a note, and a problem after two days', async () => {
+  const rig = await setUp();
+  rig.hooks.forget = fails('tooBusy', 'the cause');
+  const reason = expect.stringContaining('the cause');
+  expect(await rig.backUp()).toMatchObject({ Failed: false, Error: '', NotPruned: reason });
+  await rig.changeLeader(47 * hourMs);
+  expect(rig.problems()).toEqual([]);
+  await rig.changeLeader(2 * hourMs);
+  expect(rig.problems()).toMatchObject([{ Message: reason }]);
+  rig.hooks = {};
+  expect((await rig.backUp()).NotPruned).toBeUndefined();
+  expect(rig.problems()).toEqual([]);
+});
 
 test('append-only storage is never more than a note', async () => {
   const rig = await setUp();
@@ -78,7 +72,6 @@ test.each([
 
 test('the retention is told the last verified snapshot while newer ones are unchecked', async () => {
   const rig = await setUp({ keep: '1', schedule: '40 * * * *' });
-  rig.nodeDescription('n2', { levelMax: 4 });
   await rig.backUp();
   await rig.pass(1.75 * hourMs);
   const jobs = rig.jobs.filter(({ step }) => step === 'forget');

@@ -45,11 +45,11 @@ class Location {
   }
 
   /** With `restore`, the cluster was restored from the location just now. */
-  cluster(id, { level = newestLevel, restore } = {}) {
+  cluster(id, { restore } = {}) {
     const { clock } = this;
     const store = new StoreFixture();
     const lifecycle = objects.newClusterLifecycle({
-      level,
+      level: newestLevel,
       incarnation: restore ? clock.wallMs() : 1,
     });
     store.change({
@@ -88,9 +88,9 @@ class Location {
   }
 }
 
-async function inUse(options) {
+async function inUse() {
   const location = new Location();
-  const first = location.cluster('first', options);
+  const first = location.cluster('first');
   await first.set();
   await Promise.all([first.backUp(), first.backUp()]);
   await location.clock.advance(60_000);
@@ -108,10 +108,12 @@ test('a cluster claims once, and reads the claims at most once a minute', async 
 });
 
 test.each([
-  [newestLevel, 'belongs to another cluster (first),'],
-  [3, 'belongs to another cluster,'],
-])('a second cluster only reads what a cluster of level %i wrote', async (level, cause) => {
-  const { location, first } = await inUse({ level });
+  [true, 'belongs to another cluster (first),'],
+  [false, 'belongs to another cluster,'],
+])('a second cluster only reads what another wrote (claimed: %s)', async (isClaimed, cause) => {
+  const { location, first } = await inUse();
+  // Release 0.3.0 stored no claim.
+  if (!isClaimed) location.folders.delete('owner');
   const second = location.cluster('second');
   await expect(second.set({ ClusterSchedule: '@daily' })).rejects.toThrow(cause);
   await second.set();
@@ -167,14 +169,11 @@ test('the new leader of an old cluster finds the restore, and says that the serv
   );
 });
 
-test.each([
-  [newestLevel, ['list owner']],
-  [3, []],
-])('a new leader at level %i does not claim a free location', async (level, steps) => {
-  const { location, first } = await inUse({ level });
+test('a new leader does not claim a free location', async () => {
+  const { location, first } = await inUse();
   location.folders.delete('owner');
   await Promise.all([first.guard.checkOwner(signal), location.clock.advance(600_000)]);
-  expect([location.steps, first.problems()]).toEqual([steps, []]);
+  expect([location.steps, first.problems()]).toEqual([['list owner'], []]);
 });
 
 test('claims that cannot be read fail the backup, and only that one', async () => {

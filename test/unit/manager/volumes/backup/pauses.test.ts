@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest';
 
-import { pauseOf } from '../../../../../manager/volumes/backup/pauses.ts';
-import { newBackupResult } from '../../../../../proto/gen/backups.ts';
 import { PauseMethod } from '../../../../../proto/gen/objects.ts';
 import { BackupsRig } from '../../../../lib/manager/backups-rig.ts';
 
@@ -19,8 +17,4 @@ test.each([
   await rig.deploy({});
   rig.pause = pause;
   expect((await rig.backUp()).Last.Pause?.Text).toBe(text);
-});
-
-test('no pause is stored while a manager of 0.3.0 may be in the cluster', () => {
-  expect(pauseOf({ level: 3 }, newBackupResult({ pausedMs: 8000 }))).toBeUndefined();
 });

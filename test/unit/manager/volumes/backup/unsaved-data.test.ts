@@ -15,7 +15,7 @@ test.each([
   [{ image: 'redis', args: ['--save', ''] }, {}, undefined],
   [{ image: 'postgres' }, {}, undefined],
 ])(
-  "an older node's backup of %j with %j asks for a save by: %s",
+  'a backup of %j with %j that records no save asks for a save by: %s',
   async (fields, labels, client) => {
     const rig = new BackupsRig();
     await rig.setRepository();

@@ -1,7 +1,6 @@
 // The comparison of a pair's copies, and what may happen to a pair that is not trusted.
 import { expect, onTestFinished, test } from 'vitest';
 
-import { Capability } from '../../../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { StandbyControl } from '../../../../../manager/controlapi/volumes/standby-control.ts';
 import { VolumeMoveControl } from '../../../../../manager/controlapi/volumes/volume-move-control.ts';
@@ -87,21 +86,20 @@ test('only an admin lets a pair of 0.4.0 take over, until it is verified', async
     readyStandby(rig.view, [rig.volume()])?.id === 'n2',
     pickTarget(rig.view, [rig.volume()], []).id === 'n2',
   ];
-  rig.nodeDescription('n2', {
-    capabilities: Object.values(Capability).filter((one) => one !== 'standby-checks'),
-  });
+  disks.a = () => {
+    throw new ShoalError('unavailable', 'the node does not respond');
+  };
   lead();
-  await clock.advance(60_000);
-  expect(disks.readBytes).toBe(0);
-  expect(problems()).toMatch(/^standby-unfit.*not been verified.*cluster upgrade.*n2/);
+  await clock.advance(20_000);
+  expect(disks.readBytes).toBeLessThanOrEqual(21 * 32 * 2 ** 20);
+  await clock.advance(40_000);
+  expect(problems()).toMatch(/^standby-unfit.*not been verified.*wait for the comparison/);
   expect(uses()).toEqual([false, false, false]);
   expect((await ask(PairChange.pairPromote)).refusal).toContain('not been verified');
   await expect(move('operator')).rejects.toThrow('only an admin');
 
-  rig.nodeDescription('n2', { capabilities: Object.values(Capability) });
-  await clock.advance(20_000);
-  expect(disks.readBytes).toBeLessThanOrEqual(20 * 32 * 2 ** 20);
-  await clock.advance(20_000);
+  disks.a = disks.b;
+  await clock.advance(40_000);
   expect([disks.readBytes, problems(), uses()]).toEqual([gib, '', [true, true, true]]);
   expect((await ask(PairChange.pairPromote)).refusal).toBe('');
 });
