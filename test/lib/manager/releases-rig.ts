@@ -9,6 +9,9 @@ import { OneOffDecider } from '../../../manager/releases/driver/one-off-decider.
 import { standardDeciders } from '../../../manager/deciders.ts';
 import { assignmentOf } from '../../../manager/agents/dispatcher/assignment.ts';
 import { identityChange } from '../../../manager/agents/dispatcher/slot-identity.ts';
+import { suspendedError } from '../../../common/pure/restart-rules.ts';
+import { inPlaceOf } from '../../../manager/agents/dispatcher/in-place.ts';
+import { isStoppedForReboot } from '../../../manager/specs/exits.ts';
 import { newestLevel } from '../../../manager/store/levels.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { PendingView } from '../../../manager/store/pending-view.ts';
@@ -20,7 +23,9 @@ import {
   newCluster,
   newClusterLifecycle,
   newNetwork,
+  newTaskRestart,
   newTaskStatus,
+  RestartPhase,
   newVolumeInventory,
   ReturnPhase,
   Table,
@@ -234,7 +239,7 @@ export class ReleasesRig extends DeciderRig {
 
   /** The containers that run, as `web web:1`. */
   running() {
-    const tasks = [...this.view.tasks()].filter((task) => task.reportedState === TaskState.running);
+    const tasks = [...this.view.tasks()].filter(isUp);
     return tasks.map(labelOf).toSorted();
   }
 
@@ -375,8 +380,15 @@ export class ReleasesRig extends DeciderRig {
       if (this.silentNodes.includes(task.nodeId)) continue;
       if (task.desiredState > TaskState.running)
         this.#reportStatus(task, { state: TaskState.shutdown, appliedAtMs: this.fixture.wallMs });
-      if (task.desiredState !== TaskState.running || task.reportedState >= TaskState.starting)
-        continue;
+      if (task.desiredState !== TaskState.running) continue;
+      const { suspended = false, suspensionCause } = inPlaceOf(this.view, task) ?? {};
+      if (suspended && isUp(task)) {
+        const restart = newTaskRestart({ phase: RestartPhase.restartWaiting, isSuspended: true });
+        const error = suspensionCause || suspendedError;
+        this.#reportStatus(task, { state: TaskState.running, error, errorCode: 'reboot', restart });
+      }
+      if (suspended) continue;
+      if (task.reportedState >= TaskState.starting && !isStoppedForReboot(task)) continue;
       if (!this.identify(task)) continue;
       this.started.push(labelOf(task));
       const isJob = this.view.service(task.serviceId)?.job !== undefined;
@@ -392,6 +404,10 @@ export class ReleasesRig extends DeciderRig {
     }
     return this.view.revision !== revision;
   }
+}
+
+function isUp(task) {
+  return task.reportedState === TaskState.running && !isStoppedForReboot(task);
 }
 
 function labelOf({ revision: { spec } }) {

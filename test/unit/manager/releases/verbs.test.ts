@@ -14,8 +14,10 @@ import { context } from '../../../lib/manager/control-rig.ts';
 import {
   newSeed,
   newTaskReadiness,
+  newTaskRestart,
   newTaskStatus,
   NodeState,
+  RestartPhase,
   TaskState,
 } from '../../../../proto/gen/objects.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
@@ -152,7 +154,8 @@ it.each([
   rig.run(1000);
   const { id } = rig.view.tasksOfService(rig.named('db').id).at(-1);
   const readiness = newTaskReadiness({ obstacle: 'port' });
-  const value = newTaskStatus({ state: TaskState.starting, readiness });
+  const restart = newTaskRestart({ phase: RestartPhase.restartStarting });
+  const value = newTaskStatus({ state: TaskState.running, readiness, restart });
   rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
   rig.run(5000);
   expect(rig.named('web').current.spec.labels.has(VerbLabel.stopped)).toBe(isHeld);
