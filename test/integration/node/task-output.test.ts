@@ -57,7 +57,8 @@ function plantedCluster() {
     message: `started; ${note}`,
     error: 'dockerexec: unhealthy container',
   });
-  const report = () => planReports(rig.view, nodeId, [{ taskId: id, status }]).ops;
+  const texts = { message: 'started', output: note, notice: '' };
+  const report = () => planReports(rig.view, nodeId, [{ taskId: id, status, texts }]).ops;
   rig.fixture.change({ ops: report() });
   const events = watcher.take().events.flatMap((event) => clusterEvents(event, 0));
   rig.run();

@@ -3,7 +3,6 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { servesTraffic } from '../../../../manager/specs/serving.ts';
-import { newestLevel } from '../../../../manager/store/levels.ts';
 import { isStopped } from '../../../../manager/store/replicas.ts';
 import { reportOf, statusIn } from '../../../../worker/agent/task-reports.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
@@ -26,7 +25,6 @@ beforeEach(async () => {
   [rig, clock, checks, polls] = [new ReleasesRig(), new VirtualClock(), [], 0];
   rig.playsNodes = false;
   clock.wallMs = () => rig.fixture.wallMs;
-  for (const { id } of rig.view.nodes()) rig.nodeDescription(id, { levelMax: newestLevel });
   program = { listeners: [listener(80)], check: async () => true, engine: {} };
   node = new RunnerNode(rig, clock, 'n1');
   node.sockets = {

@@ -229,7 +229,6 @@ describe('a running group', () => {
 
   it.for(['move', 'drain'])('takes stopped members along in a %s, and starts none', async (how) => {
     const rig = new Rig();
-    for (const id of ['n1', 'n2', 'n3']) rig.nodeDescription(id, { levelMax: 4 });
     await rig.up(project);
     for (const name of ['b', 'web']) await rig.setStopped(name, true);
     expect(rig.ids('b', 'web')).toHaveLength(3);

@@ -9,7 +9,6 @@ import { PreviewExpiry } from '../../../../manager/controlapi/previews/expiry-jo
 import { listStacks } from '../../../../manager/releases/views.ts';
 import { previewFindings } from '../../../../manager/reports/problems/previews.ts';
 import { findRisks } from '../../../../manager/reports/risks/risk-list.ts';
-import { newestLevel } from '../../../../manager/store/levels.ts';
 import { backupCoverage } from '../../../../manager/volumes/rules/backup-coverage.ts';
 import {
   newImageVersion,
@@ -44,7 +43,7 @@ class Rig extends ReleasesRig {
 
   #list(id) {
     const copies = [...this.disks[id].keys()].map((name) => newVolumeCopy({ name }));
-    this.nodeDescription(id, { levelMax: newestLevel, volumes: newVolumeInventory({ copies }) });
+    this.nodeDescription(id, { volumes: newVolumeInventory({ copies }) });
   }
 
   async #call(id, { names = [], name }) {

@@ -8,7 +8,6 @@ import { taskFeed } from '../../../../manager/agents/dispatcher/feed.ts';
 import { planReports } from '../../../../manager/agents/dispatcher/status-reports.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { servesTraffic } from '../../../../manager/specs/serving.ts';
-import { newestLevel } from '../../../../manager/store/levels.ts';
 import { TaskState, UpdateState } from '../../../../proto/gen/objects.ts';
 import { reportOf } from '../../../../worker/agent/task-reports.ts';
 import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
@@ -91,7 +90,6 @@ beforeEach(() => {
     const addresses = assignments.get(id).addresses.map(({ address }) => address.split('/')[0]);
     return view && { ...view, addresses, pid: id };
   };
-  for (const { id } of rig.view.nodes()) rig.nodeDescription(id, { levelMax: newestLevel });
   feed = taskFeed('n1', () => rig.view);
   watcher = rig.fixture.store.watch(undefined, () => undefined);
   [assignments, statuses, runs, gaps, program] = [new Map(), new Map(), new Map(), 0, { 80: 0 }];

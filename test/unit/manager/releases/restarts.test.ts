@@ -6,7 +6,6 @@ import { drainedTasks } from '../../../../manager/controlapi/moves/move-views.ts
 import { taskView } from '../../../../manager/controlapi/tasks/task-view.ts';
 import { ReleaseDecider } from '../../../../manager/releases/driver/release-decider.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
-import { newestLevel } from '../../../../manager/store/levels.ts';
 import { NodeState, TaskState } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
@@ -85,17 +84,6 @@ test.each([
     expect(problems()).toBe('');
   },
 );
-
-test('a task of an older node restarts in place as soon as the node is upgraded', async () => {
-  rig.nodeDescription('n1', { levelMax: 3 });
-  await deploy(pinned);
-  expect(node().assignments.get(first().id).inPlace).toBeUndefined();
-  rig.nodeDescription('n1', { levelMax: newestLevel });
-  await pass(1);
-  change(killed);
-  await pass(2);
-  expect(tasks()).toMatchObject(restartedOnce);
-});
 
 test.each([
   ['no', 1, TaskState.failed],

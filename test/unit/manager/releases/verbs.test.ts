@@ -155,7 +155,13 @@ it.each([
   const { id } = rig.view.tasksOfService(rig.named('db').id).at(-1);
   const readiness = newTaskReadiness({ obstacle: 'port' });
   const restart = newTaskRestart({ phase: RestartPhase.restartStarting });
-  const value = newTaskStatus({ state: TaskState.running, readiness, restart });
+  const value = newTaskStatus({
+    state: TaskState.running,
+    error: 'stopped on request',
+    errorCode: 'reboot',
+    readiness,
+    restart,
+  });
   rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
   rig.run(5000);
   expect(rig.named('web').current.spec.labels.has(VerbLabel.stopped)).toBe(isHeld);

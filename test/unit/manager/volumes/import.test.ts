@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { newestLevel } from '../../../../manager/store/levels.ts';
 import { newCopyRecord, NodeState, TaskState } from '../../../../proto/gen/objects.ts';
 import { cutOff } from '../../../../proto/streams/frames.ts';
 import { admin, BackupsRig, operator } from '../../../lib/manager/backups-rig.ts';
@@ -9,7 +8,6 @@ import { admin, BackupsRig, operator } from '../../../lib/manager/backups-rig.ts
 /** With `options`, the service `db` mounts `data`. */
 async function setUp(options) {
   const rig = new BackupsRig();
-  for (const id of ['n1', 'n2', 'n3']) rig.nodeDescription(id, { levelMax: newestLevel });
   if (options) await rig.deploy({}, options);
   const load = async (query = {}, as = admin) => {
     const result = await rig.api.volumeArchives.importVolume(as, { name: 'data', ...query }, []);

@@ -14,7 +14,6 @@ import {
 import { LinkRole, newGroupLink, newVolumeSettings } from '../../../../../proto/gen/specs.ts';
 import { PairChange } from '../../../../../proto/gen/standby.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
-import { HomesRig } from '../../../../lib/manager/homes-rig.ts';
 import { PairsRig } from '../../../../lib/manager/pairs-rig.ts';
 import { StoreProposer } from '../../../../lib/manager/store-proposer.ts';
 
@@ -80,10 +79,9 @@ test('neither an unmounted home nor a copy on another node changes the pair', ()
   expect(() => rig.adopt('data', 'n3')).toThrow('volume data has a standby');
 });
 
-test('a report is stored from level 4 on, and bounded', () => {
+test('a stored report is bounded', () => {
   const report = newStandbyReport({ error: 'x'.repeat(9000) });
-  expect(storedStandby(new HomesRig(3).view, report)).toBeUndefined();
-  expect(storedStandby(new HomesRig().view, report).error).toHaveLength(400);
+  expect(storedStandby(report).error).toHaveLength(400);
 });
 
 function served() {
