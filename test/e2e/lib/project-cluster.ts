@@ -139,7 +139,14 @@ export class Cluster {
         await host.startDaemon();
       }),
     );
-    this.swarm = await Swarm.form(shoalSwarm, this.bed.hosts.slice(0, 3), this.bed.hosts.slice(3));
+    const { hosts } = this.bed;
+    // An earlier release runs from its sources, which load slowly on a busy machine.
+    this.swarm = await Swarm.form(
+      shoalSwarm,
+      hosts.slice(0, 3),
+      hosts.slice(3),
+      release !== undefined,
+    );
   }
 
   async pushImages(images: Images): Promise<void> {

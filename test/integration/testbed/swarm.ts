@@ -64,18 +64,27 @@ export class Swarm {
     this.workers = workers;
   }
 
-  /** Makes a swarm on the first of `managers`; the others join one after the other. Resolves when every manager sees every node ready. */
+  /**
+   * Makes a swarm on the first of `managers`; the others join one after the other. Resolves when every manager sees every node ready.
+   * @param mayJoinSlowly accepts a join that outlasts its request and continues in the background
+   */
   static async form(
     kind: SwarmKind,
     managers: readonly Host[],
     workers: readonly Host[] = [],
+    mayJoinSlowly = false,
   ): Promise<Swarm> {
     const swarm = new Swarm(kind, managers, workers);
     const [first] = managers;
     if (first === undefined) throw new Error('a swarm needs a manager');
     await swarm.must(first, 'swarm', 'init', '--advertise-addr', first.address);
-    for (const host of managers.slice(1)) await swarm.join(host, 'manager', first);
-    for (const host of workers) await swarm.join(host, 'worker', first);
+    for (const host of swarm.hosts.slice(1)) {
+      await swarm
+        .join(host, managers.includes(host) ? 'manager' : 'worker', first)
+        .catch((error: Error) => {
+          if (!mayJoinSlowly || !error.message.includes('continue in the background')) throw error;
+        });
+    }
     await swarm.settled();
     return swarm;
   }
