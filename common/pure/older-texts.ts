@@ -1,5 +1,5 @@
-// Recognises the sentences that come without a code or a field: from a node or daemon before 0.4.0, or stored below level 4. A caller
-// tries the code first. Only `isMissingImage` and the last two functions, which word timeline entries, also read what a current cluster stores.
+// Recognises the sentences that have no code or field: in rows and journals that were stored before 0.4.0, and a few that a current
+// cluster can produce too (`isMissingImage`, `splitCommandOutput`, `waitPredicate`, `withoutTaskPrefix`). A caller tries the code first.
 // A pattern describes a released text, so never change one.
 
 /** The code of a task's error that has one of swarm mode's texts. */

@@ -17,11 +17,6 @@ export function sendsEncrypted(view: StoreView): boolean {
   return meshOf(view).stage >= MeshStage.meshSending;
 }
 
-/** False for a node of an older release, which would send in clear at every stage. */
-export function knowsMesh(node: NodeRow | undefined): boolean {
-  return node?.status.description?.capabilities.includes(Capability.mesh) === true;
-}
-
 export function canEncrypt({ status }: NodeRow): boolean {
   return status.description?.capabilities.includes(Capability.encryption) === true;
 }

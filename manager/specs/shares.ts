@@ -3,7 +3,7 @@ import { isTargetOf } from '../../common/pure/share-targets.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec, Share } from '../../proto/gen/specs.ts';
 import { nameKey } from '../store/buckets.ts';
-import { sharesKey } from '../store/container-options.ts';
+import { sharesKey } from '../store/tables/services.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 

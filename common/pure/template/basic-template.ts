@@ -1,5 +1,5 @@
 /**
- * The templates that a node without the capability `templates` expands: a field, `index .Service.Labels "key"`, a quoted string or a
+ * Basic templates have a field, `index .Service.Labels "key"`, a quoted string or a
  * comment in each action. They include forms that Go rejects, such as `{{.Service.Labels.com.example.tier}}`, and services may use those.
  */
 import { unlessThrown } from '../errors.ts';

@@ -59,10 +59,7 @@ export class SpecTemplates {
     }
   }
 
-  /**
-   * Expands `text` as a node without the capability `templates` would; undefined if such a node
-   * rejects the task.
-   */
+  /** Expands `text` if it is a basic template, without charging the budget. */
   expandBasic(text: string): string | undefined {
     return expandBasic(text, this.#context);
   }
@@ -86,20 +83,4 @@ export function templatesOf(
     ...among(mounts, 'mounts'),
     ...among([container.hostname], 'hostname'),
   ];
-}
-
-/** True if only a node with the capability `templates` can expand the container spec of a service with these labels. */
-export function needsFullTemplates(
-  container: TemplatedSpec | undefined,
-  serviceLabels: ReadonlyMap<string, string>,
-): boolean {
-  const templates = templatesOf(container);
-  if (templates.length === 0) return false;
-  // Only the label names affect the result, and empty values keep the output short.
-  const labels = new Map([...serviceLabels.keys()].map((name) => [name, '']));
-  const context = taskContext(
-    { taskId: '', slot: 1, serviceId: '', serviceName: '', serviceLabels: labels },
-    { nodeId: '', hostname: '', platform: undefined },
-  );
-  return templates.some(([text]) => expandBasic(text, context) === undefined);
 }

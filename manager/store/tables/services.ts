@@ -17,10 +17,12 @@ import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../pl
 import type { ServiceRow } from '../rows.ts';
 import { shareTask } from '../shared-task.ts';
 import { versionIn, type Stamp, type TableDescription } from '../table-description.ts';
-import { sharesKey } from '../container-options.ts';
 import { withRunTimes } from '../job.ts';
 import { portsLevel, specLevel } from './spec-level.ts';
 import { stackKey } from './stacks.ts';
+
+/** Index key of the services that have shares. It is not a bucket. */
+export const sharesKey = 'shares';
 
 /** A service's row holds its spec as revisions, which snapshots store as records of their own. */
 export const services: TableDescription<ServiceRow, Service> = {

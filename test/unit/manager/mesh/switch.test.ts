@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import * as cli from '../../../../cli/commands/encryption/encryption.ts';
 import { Capability } from '../../../../common/pure/capabilities.ts';
 import { runSteps } from '../../../../common/pure/steps.ts';
-import { topologyFor } from '../../../../manager/agents/dispatcher/topology.ts';
+import { topologyOf } from '../../../../manager/agents/dispatcher/topology.ts';
 import { recoverySet } from '../../../../manager/bootstrap/recovery.ts';
 import { updateClusterChange } from '../../../../manager/controlapi/cluster/cluster.ts';
 import { requireCanEncrypt } from '../../../../manager/mesh/join.ts';
@@ -93,7 +93,7 @@ class Rig extends ReleasesRig {
   }
 
   #follow(id) {
-    const { meshStage: stage, meshRound: round, peers } = topologyFor(this.view, id);
+    const { meshStage: stage, meshRound: round, peers } = topologyOf(this.view);
     const tested = this.view.node(id).status.description.mesh?.round === round;
     const others = tested ? peers.map(({ nodeId }) => nodeId).filter((one) => one !== id) : [];
     const isIn = (pairs, peer) => pairs.some((pair) => pair.includes(id) && pair.includes(peer));

@@ -1,10 +1,6 @@
-// Templates in a container spec: their context, and which of them a node without the capability `templates` expands.
+// Templates in a container spec: their context and their budget.
 import { expect, test } from 'vitest';
-import {
-  needsFullTemplates,
-  SpecTemplates,
-} from '../../../../../common/pure/template/spec-templates.ts';
-import { newContainerSpec } from '../../../../../proto/gen/specs.ts';
+import { SpecTemplates } from '../../../../../common/pure/template/spec-templates.ts';
 
 const serviceLabels = new Map([
   ['zone', 'é'],
@@ -14,7 +10,6 @@ const task = { taskId: 't1', slot: 1, serviceId: 's1', serviceName: 'web', servi
 const node = { nodeId: 'n1', hostname: 'host', platform: { os: 'linux', architecture: 'x86_64' } };
 
 const expand = (text) => new SpecTemplates(task, node).expand(text, 'env');
-const needs = (text) => needsFullTemplates(newContainerSpec({ env: [text] }), serviceLabels);
 
 test.each([
   ['{ {', '{ {'],
@@ -28,9 +23,8 @@ test.each([
   // Go's template parser rejects these two label references.
   ['{{.Service.Labels.com.example/x-y}}', 'y'],
   ['{{ /* spaced */ }}', ''],
-])('every node makes %j into %j', (text, expected) => {
+])('the basic template %j becomes %j', (text, expected) => {
   expect(expand(text)).toBe(expected);
-  expect(needs(text)).toBe(false);
 });
 
 test.each([
@@ -42,9 +36,8 @@ test.each([
   ['{{.Service.Labels}} {{.Node.Platform}}', 'map[com.example/x-y:y zone:é] {x86_64 linux}'],
   ['{{printf "%+v" .Node.Platform}}', '{Architecture:x86_64 OS:linux}'],
   ['{{or (index .Service.Labels "none") "default"}}', 'default'],
-])('only a node with the capability makes %j into %j', (text, expected) => {
+])('the template %j becomes %j', (text, expected) => {
   expect(expand(text)).toBe(expected);
-  expect(needs(text)).toBe(true);
 });
 
 test('the slot of a global task is the id of its node', () => {
