@@ -122,11 +122,9 @@ export interface StackPlan {
   readonly MayRestore?: boolean | undefined;
   /** The volumes that have or get a standby. Absent from a daemon that ignores the label `shoal.standby`. */
   readonly Standbys?: readonly PlannedStandby[] | undefined;
-  /** The daemon knows the labels `shoal.share.*` and `shoal.hooks.*`. */
-  readonly SupportsSharing?: boolean | undefined;
-  /** The daemon knows a service's `RegistryAuth`. */
+  /** Always true. A client of 0.7.0 reads it. */
   readonly SupportsRegistryAuth?: boolean | undefined;
-  /** The manager reads `Recreate`. */
+  /** Always true. A client of 0.7.0 reads it. */
   readonly SupportsRecreate?: boolean | undefined;
   /** One sentence for each update schedule that the deploy sets or ends. Absent if the request has no schedule and ends none. */
   readonly Schedules?: readonly string[] | undefined;

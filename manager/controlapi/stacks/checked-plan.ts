@@ -71,15 +71,7 @@ export async function checkedPlan(
 
 function refusedPlan(Stack: string, Errors: readonly PlanNote[]): Planned {
   const lists = { Services: [], Creates: [], Questions: [], Warnings: [] };
-  const plan = {
-    Stack,
-    Basis: '',
-    Unchanged: false,
-    SupportsSharing: true,
-    ...lists,
-    Errors,
-    Denied: true,
-  };
+  const plan = { Stack, Basis: '', Unchanged: false, ...lists, Errors, Denied: true };
   return { plan, services: [], creations: [] };
 }
 

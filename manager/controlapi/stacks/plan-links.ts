@@ -89,7 +89,7 @@ export function checkUnlinked(draft: PlanDraft, { current: { spec } }: ServiceRo
   draft.warnings.push({ Service, Message });
 }
 
-/** The links that a deploy would give a service of an older release or of `service create`. */
+/** The links that a deploy would give a service that was stored without links, as by `service create`. */
 function guestKeys(view: StoreView, { task }: ServiceSpec): readonly string[] {
   if (task?.container === undefined) return [];
   const { labels, env } = task.container;

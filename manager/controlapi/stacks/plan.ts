@@ -247,7 +247,6 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     Standbys,
     Copy: copy && { From: copy.sources[0] ?? '', Volumes: [...copy.unfilled.keys()] },
     MayRestore: context.admission.role === 'admin',
-    SupportsSharing: true,
     SupportsRegistryAuth: true,
     SupportsRecreate: true,
     Questions: draft.questions,
