@@ -3,6 +3,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import { attachmentHandlers } from '../../../manager/rpc/attachment-handlers.ts';
 import { createOp } from '../../../manager/store/ops.ts';
+import { newestLevel } from '../../../manager/store/levels.ts';
 import { newCluster, newClusterLifecycle, newNetwork } from '../../../proto/gen/objects.ts';
 import { newNetworkAllocation } from '../../../proto/gen/objects.ts';
 import { newNetworkSpec } from '../../../proto/gen/specs.ts';
@@ -18,7 +19,10 @@ export class AttachmentRig {
 
   constructor() {
     const { fixture, newSetId } = this.proposer;
-    const cluster = newCluster({ id: 'c1', lifecycle: newClusterLifecycle({ level: 2 }) });
+    const cluster = newCluster({
+      id: 'c1',
+      lifecycle: newClusterLifecycle({ level: newestLevel }),
+    });
     fixture.change({ ops: [createOp({ kind: 'cluster', value: cluster })] });
     fixture.node('n1');
     fixture.node('n2');
