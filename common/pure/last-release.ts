@@ -53,4 +53,8 @@ export const forLastRelease = {
   hostFacts: { tracesTraffic: true },
   /** A daemon that is rolled back to 0.7.0 adopts the running proxy. */
   proxyHello: { tellsDrained: true, hasNamedRoutes: true, hasOwnNames: true },
+  /** These go into responses of the HTTP API, for a client of 0.7.0. */
+  releasePlan: { SupportsRegistryAuth: true, SupportsRecreate: true },
+  foundBuild: { StoresKeys: true },
+  missingLayers: { CanStage: true },
 } as const;

@@ -1,4 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { forLastRelease } from '../../../common/pure/last-release.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, keeperTag } from '../../../common/pure/image-reference.ts';
 import { newDescribeImageRequest, newListImagesRequest } from '../../../proto/gen/images.ts';
@@ -63,7 +64,7 @@ export class BuildControl implements BuildApi {
       ),
     );
     const isLost = versions.length > 0 && ![ID, Current].includes(own?.imageId);
-    return { ID, StoresKeys: true, NewestLost: isLost };
+    return { ID, NewestLost: isLost, ...forLastRelease.foundBuild };
   }
 
   async record(context: RequestContext, stack: string, record: BuildRecord): Promise<void> {

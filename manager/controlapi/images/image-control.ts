@@ -1,4 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { forLastRelease } from '../../../common/pure/last-release.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type {
   ImageApi,
@@ -154,7 +155,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
       await this.#question(context, search),
       context.signal,
     );
-    return { ...need, CanStage: true };
+    return { ...need, ...forLastRelease.missingLayers };
   }
 
   async indexBases(

@@ -1,6 +1,7 @@
 // Computes the plan of a release. Nothing here writes to the store.
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
+import { forLastRelease } from '../../../common/pure/last-release.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { RouteLabel } from '../../../common/pure/labels.ts';
 import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
@@ -247,8 +248,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     Standbys,
     Copy: copy && { From: copy.sources[0] ?? '', Volumes: [...copy.unfilled.keys()] },
     MayRestore: context.admission.role === 'admin',
-    SupportsRegistryAuth: true,
-    SupportsRecreate: true,
+    ...forLastRelease.releasePlan,
     Questions: draft.questions,
     Errors: draft.errors,
     Warnings: draft.warnings,

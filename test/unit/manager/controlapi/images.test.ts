@@ -42,7 +42,6 @@ function cluster() {
     const description = newNodeDescription({
       hostname,
       platform,
-      capabilities: ['images'],
       engineAvailable: true,
       ...more,
     });

@@ -1,11 +1,9 @@
 // Which nodes pull a spare image and when, and where a failover goes.
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { Capability } from '../../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import { SpareKeeper } from '../../../../manager/controlapi/images/spare-job.ts';
 import { spareImageRisks } from '../../../../manager/reports/risks/spare-images.ts';
-import { newestLevel } from '../../../../manager/store/levels.ts';
 import { newSparePull } from '../../../../proto/gen/images.ts';
 import { newTaskStatus, NodeState, Table, TaskState } from '../../../../proto/gen/objects.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
@@ -23,8 +21,6 @@ let held;
 beforeEach(() => {
   [rig, clock, pulls, held] = [new HomesRig(), new VirtualClock(), [], new Map()];
   onPull = () => undefined;
-  for (const { id } of rig.view.nodes())
-    rig.nodeDescription(id, { capabilities: Object.values(Capability), levelMax: newestLevel });
 });
 
 const risks = () => spareImageRisks(rig).map(({ cause }) => cause);

@@ -29,8 +29,6 @@ const files = (label, more = {}) => ({ mounts: [], labels: { 'shoal.files': labe
 
 function cluster() {
   const rig = new HomesRig();
-  for (const id of ['n1', 'n2', 'n3'])
-    rig.nodeDescription(id, { capabilities: ['labels', 'file-trees'] });
   const apply = (change) => change.ops.length > 0 && rig.fixture.change(change);
   const upload = (hash, facts = {}) =>
     apply(
