@@ -1097,7 +1097,7 @@ export function readFromProxy(reader: Reader): FromProxy {
   return value;
 }
 
-/** First frame of both sides. */
+/** First frame of both sides. The proxy sends its own unasked. */
 export interface ProxyHello {
   readonly protocol: number;
   readonly pid: number;

@@ -27,10 +27,9 @@ import {
 import type { TrafficReport } from '../../proto/gen/traffic.ts';
 import { httpListenPorts } from '../dataplane/http/listen-ports.ts';
 import { planProxyPorts } from '../dataplane/port-plan.ts';
-import { proxyProtocol } from './channel.ts';
 import { NamesFeed } from './names-feed.ts';
 import type { ProxyStatus, PublishedPorts, RouteCertificates, ServiceNames } from './port.ts';
-import { encodeCertificates, encodeEndpoints, ProxySession } from './session.ts';
+import { encodeCertificates, encodeEndpoints, isSupported, ProxySession } from './session.ts';
 import { ProxyWatchdog, type ProxyKiller } from './watchdog.ts';
 import { maxProxyRequests } from './limits.ts';
 import { deadlines } from '../deadlines.ts';
@@ -481,9 +480,4 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       if (waiter.sequence <= sequence) waiter.resolve(acknowledge);
     }
   }
-}
-
-/** False for a proxy that is replaced at once. One that is older than 0.7.0 may have the same protocol, but lacks `hasRouteRules`. */
-function isSupported({ protocol, hasRouteRules }: ProxyHello): boolean {
-  return protocol === proxyProtocol && hasRouteRules;
 }

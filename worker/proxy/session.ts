@@ -46,14 +46,16 @@ export class ProxySession {
   readonly #drains = new Map<string, PromiseWithResolvers<boolean>>();
   /** The newest request for a traffic report. */
   #traffic: Waiter<TrafficReport> | undefined;
+  readonly #self: Pick<ProxyHello, 'pid' | 'build'>;
   #isClosed = false;
   #receivedMessages = 0;
 
   constructor(
     stream: ByteStream,
-    self: { readonly pid: number; readonly build: string },
+    self: Pick<ProxyHello, 'pid' | 'build'>,
     handlers: SessionHandlers,
   ) {
+    this.#self = self;
     this.#handlers = handlers;
     this.#hello.promise.catch(() => undefined);
     this.#channel = new Channel(stream, {
@@ -65,7 +67,6 @@ export class ProxySession {
         this.#end(error);
       },
     });
-    this.#send({ kind: 'hello', value: newProxyHello({ protocol: proxyProtocol, ...self }) });
   }
 
   /**
@@ -155,11 +156,18 @@ export class ProxySession {
     this.#channel.close();
   }
 
+  /** A proxy that is stopped by a daemon of another protocol, such as 0, leaves its endpoints file to its successor. */
+  #answerHello(hello: ProxyHello): void {
+    const protocol = isSupported(hello) ? proxyProtocol : 0;
+    this.#send({ kind: 'hello', value: newProxyHello({ protocol, ...this.#self }) });
+    this.#hello.resolve(hello);
+  }
+
   #receive(message: FromProxyMessage | undefined): void {
     if (message === undefined) return;
     switch (message.kind) {
       case 'hello':
-        this.#hello.resolve(message.value);
+        this.#answerHello(message.value);
         return;
       case 'acknowledge':
         this.#handlers.acknowledged(message.value);
@@ -225,4 +233,9 @@ function encode(message: ToProxyMessage): Uint8Array {
 
 function unavailable(cause: unknown): ShoalError {
   return new ShoalError('unavailable', 'proxy closed the connection', { cause });
+}
+
+/** False for a proxy that is replaced at once. One that is older than 0.7.0 may have the same protocol, but lacks `hasRouteRules`. */
+export function isSupported({ protocol, hasRouteRules }: ProxyHello): boolean {
+  return protocol === proxyProtocol && hasRouteRules;
 }

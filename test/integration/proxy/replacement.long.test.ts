@@ -1,7 +1,7 @@
-// A daemon of this version meets the proxy process of the first release, which has no DNS server.
-import { execFileSync, spawn } from 'node:child_process';
+// A daemon of this version meets the proxy process of an earlier release.
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,6 +12,7 @@ import { askUdp, dataOf, ownLoopback, queryOf } from '../../lib/peers/dns-client
 import { completeUpdate, localNode, localServiceOf } from '../../lib/worker/network-state.ts';
 import { startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
 import { connectTo, exchange, freePort, readAll, startBackends } from '../../lib/sockets.ts';
+import { releases, unpackSources } from '../../lib/releases.ts';
 
 const never = new AbortController().signal;
 const patience = { timeout: 30_000, interval: 10 };
@@ -22,23 +23,24 @@ async function temporaryDirectory(): Promise<string> {
   return path;
 }
 
-async function releasedTree(): Promise<string> {
+async function releasedTree(version: string): Promise<string> {
   const tree = await temporaryDirectory();
-  const input = execFileSync('git', ['archive', '6dc9ade'], {
-    cwd: join(import.meta.dirname, '../../..'),
-    maxBuffer: 1 << 28,
-  });
-  execFileSync('tar', ['-x', '-C', tree], { input });
+  unpackSources(
+    releases.find((one) => one.version === version),
+    tree,
+  );
+  await symlink(join(import.meta.dirname, '../../../node_modules'), join(tree, 'node_modules'));
   return tree;
 }
 
 /** The released daemon publishes the port and is killed. Returns the pid of its proxy. */
 async function startReleasedProxy(
+  version: string,
   directory: string,
   port: number,
   targetPort: number,
 ): Promise<number> {
-  const script = join(await releasedTree(), 'test/integration/proxy/first-daemon.ts');
+  const script = join(await releasedTree(version), 'test/integration/proxy/first-daemon.ts');
   const args = [script, directory, String(port), String(targetPort), '127.0.0.2'];
   const daemon = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   const [line] = await once(daemon.stdout, 'data');
@@ -53,12 +55,13 @@ const isAlive = (pid: number) =>
     () => false,
   );
 
-describe('the proxy process of the first release', () => {
+// The proxy of 0.6.0 speaks the present protocol.
+describe.each(['0.1.0', '0.3.0', '0.6.0'])('the proxy process of %s', (version) => {
   it('is replaced, finishes its connections, and leaves the files of its successor alone', async () => {
     await using group = await startBackends(1, (socket) => socket.pipe(socket));
     const files = proxyFiles(join(await temporaryDirectory(), 'proxy'));
     const port = await freePort();
-    const oldPid = await startReleasedProxy(files.directory, port, group.port);
+    const oldPid = await startReleasedProxy(version, files.directory, port, group.port);
     const oldSocket = await stat(files.socket);
     const open = await connectTo(port);
     await expect.poll(() => group.backends[0]?.accepted(), patience).toBe(1);
@@ -99,4 +102,15 @@ describe('the proxy process of the first release', () => {
     await using next = await startProxyDaemon(files.directory);
     await expect.poll(() => next.client.status().pid, patience).toBe(pid);
   });
+});
+
+it('the proxy process of 0.7.0 is adopted', async () => {
+  await using group = await startBackends(1, (socket) => socket.pipe(socket));
+  const directory = join(await temporaryDirectory(), 'proxy');
+  const port = await freePort();
+  const pid = await startReleasedProxy('0.7.0', directory, port, group.port);
+  await using daemon = await startProxyDaemon(directory);
+  await expect.poll(() => daemon.client.status(), patience).toMatchObject({ running: true, pid });
+  expect(await exchange(port, 'probe')).toBeTruthy();
+  await daemon.client.stop(0, never);
 });

@@ -286,3 +286,10 @@ test("a suspect node's task is a last resort until the node returns, and keeps i
   await mark(objects.NodeState.nodeDown, false);
   expect(members()[0][1]).toBe(Presence.givenUp);
 });
+
+test('a node of 0.7.0 gets the flags that it reads', async () => {
+  const client = new NodeClient(rig, 'one');
+  expect((await client.open()).last.servesPulse).toBe(true);
+  const { topology } = (await client.endpoints()).last;
+  expect(topology).toMatchObject({ hostNames: true, storesListeners: true });
+});
