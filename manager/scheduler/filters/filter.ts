@@ -2,9 +2,6 @@ import type { Capability } from '../../../common/pure/capabilities.ts';
 import type { TaskSpec, PortConfig } from '../../../proto/gen/specs.ts';
 import type { NodeRow } from '../../store/rows.ts';
 
-/** A capability that depends on the node's host. */
-export type HostCapability = Extract<Capability, 'overlay' | 'encryption'>;
-
 /** The placement requirements shared by the tasks of one service and spec revision. */
 export interface Demand {
   readonly serviceId: string;
@@ -15,7 +12,7 @@ export interface Demand {
   readonly addresses?: readonly string[];
   /** Drained nodes that may take the task, because their drain waits for it. */
   readonly drainedIds?: readonly string[] | undefined;
-  readonly capabilities: readonly HostCapability[];
+  readonly capabilities: readonly Capability[];
   readonly plugins: readonly Plugin[];
 }
 

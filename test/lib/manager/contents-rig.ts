@@ -60,7 +60,6 @@ export class ContentsRig {
     const description = objects.newNodeDescription({
       platform,
       engineAvailable: true,
-      capabilities: ['volumes'],
     });
     for (const id of ['broken', 'leader', 'worker'])
       this.store.node(id, {

@@ -4,7 +4,6 @@ import { NodeClock } from '../../../common/platform/clock.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { noMetrics, type Collector } from '../../../common/ports/metrics.ts';
 import type { AcmeChange } from '../../../proto/ports/route-api.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
@@ -120,7 +119,6 @@ export class HttpsRig implements AsyncDisposable {
   addNode(id: string): RigNode {
     const description = objects.newNodeDescription({
       hostname: id,
-      capabilities: [Capability.labels],
     });
     const status = objects.newNodeStatus({ state: objects.NodeState.nodeReady, description });
     this.proposer.fixture.node(id, { status });

@@ -5,7 +5,6 @@ import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { ByteStream, StreamHandler, StreamTarget } from '../../../common/ports/streams.ts';
 import type { VolumeCopier } from '../../../proto/ports/volume-copier.ts';
 import type { VolumeHost } from '../../../proto/ports/volume-host.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { acceptedStream } from '../../../proto/streams/connect.ts';
@@ -77,7 +76,7 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
     this.a = new MoveNode('a', ...partsOf('a'), clock);
     this.b = new MoveNode('b', ...partsOf('b'), clock);
     for (const hostname of ['a', 'b']) {
-      const description = newNodeDescription({ hostname, capabilities: [Capability.volumes] });
+      const description = newNodeDescription({ hostname });
       const status = newNodeStatus({ state: NodeState.nodeReady, description });
       this.proposer.fixture.node(hostname, { status });
     }
