@@ -27,6 +27,15 @@ function contractOf(root: string): ReadonlySet<string> {
   return lines;
 }
 
+/** The fields that the last release declares, but never sends or never reads. Their numbers are reserved. */
+const unused = [
+  'oneofMember ForgetSnapshotsJob BackupJob.forget = 5',
+  'plain string ForgetSnapshotsJob.name = 1',
+  'optional KeepPolicy ForgetSnapshotsJob.keep = 2',
+  'plain string ForgetSnapshotsJob.series = 3',
+  'plain string SessionRequest.nodeIncarnation = 3',
+];
+
 test.for(releases.slice(0, 1))(
   'every field, enum value, call and route of $version remains',
   (release, { skip }) => {
@@ -35,6 +44,8 @@ test.for(releases.slice(0, 1))(
     unpackSources(release, folder.path);
     const released = contractOf(folder.path);
     expect(released).toContain('get /shoal/problems');
-    expect([...released.difference(contractOf(join(import.meta.dirname, '../..')))]).toEqual([]);
+    expect([...released.difference(contractOf(join(import.meta.dirname, '../..')))]).toEqual(
+      unused,
+    );
   },
 );
