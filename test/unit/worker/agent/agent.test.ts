@@ -51,6 +51,7 @@ import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
 import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 import { taskView } from '../../../../manager/controlapi/tasks/task-view.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
 
 const one = nodeId('one');
 
@@ -146,7 +147,7 @@ class Rig {
       replaceManager: async () => this.channels.at(-1)?.disconnect(),
       describe: (description) => ({
         ...description,
-        levelMax: 1,
+        levelMax: newestLevel,
         volumes: volumes?.inventory.current,
       }),
     });
@@ -217,7 +218,7 @@ describe('an agent', () => {
     expect(agent.hasSession).toBe(true);
     expect(rig.proposer.view.node(one)?.status).toMatchObject({
       state: NodeState.nodeReady,
-      description: { hostname: 'one', levelMax: 1 },
+      description: { hostname: 'one', levelMax: newestLevel },
     });
     await rig.task('a');
     expect(rig.taskState('a')).toBe(TaskState.running);
@@ -309,7 +310,7 @@ describe('an agent', () => {
     const description = { ...rig.executor.description, nanoCpus: 1e9 };
     rig.executor.description = description;
     await rig.startAgent();
-    const late = { ...description, levelMax: 1, engineAvailable: false };
+    const late = { ...description, levelMax: newestLevel, engineAvailable: false };
     const value = newNodeStatus({ state: NodeState.nodeReady, description: late });
     rig.proposer.fixture.change({ ops: [putValue('one', { kind: 'nodeStatus', value })] });
     await rig.clock.advance(1_000);
