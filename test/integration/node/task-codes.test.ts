@@ -7,12 +7,11 @@ import { reportOf, statusIn } from '../../../worker/agent/task-reports.ts';
 import { HomesRig } from '../../lib/manager/homes-rig.ts';
 
 test.each([
-  [4, 'ended-unhealthy', 'other words', 'ended-unhealthy', 'unhealthy'],
-  [4, '', 'task: non-zero exit (1)', '', 'exited'],
-  [4, 'of-a-later-release', 'other words', '', 'failed'],
-  [3, 'exited', 'task: non-zero exit (1)', '', 'exited'],
-])('level %i reads the code "%s" with "%s"', (level, errorCode, error, stored, code) => {
-  const rig = new HomesRig(level);
+  ['ended-unhealthy', 'other words', 'ended-unhealthy', 'unhealthy'],
+  ['', 'task: non-zero exit (1)', '', 'exited'],
+  ['of-a-later-release', 'other words', '', 'failed'],
+])('a manager reads the code "%s" with "%s"', (errorCode, error, stored, code) => {
+  const rig = new HomesRig();
   rig.create('db');
   const { id, nodeId } = rig.live('db');
   const status = newTaskStatus({ state: TaskState.failed, error, errorCode });
@@ -23,11 +22,8 @@ test.each([
   expect([task.errorCode, taskCode(task, rig.view)]).toEqual([stored, code]);
 });
 
-test.each([
-  [4, { message: 'started; reworded', output: 'it said no', notice: 'reworded' }],
-  [3, { message: 'started; reworded; it said no', output: '', notice: '' }],
-])('level %i stores an output and a notice in any words', (level, stored) => {
-  const rig = new HomesRig(level);
+test('an output and a notice are stored in any words', () => {
+  const rig = new HomesRig();
   rig.create('db');
   const { id, nodeId } = rig.live('db');
   const texts = { message: 'started; reworded', output: 'it said no', notice: 'reworded' };
@@ -36,7 +32,7 @@ test.each([
   expect(report.status).toMatchObject({ output: '', notice: '' });
   expect(statusIn(report)).toEqual(status);
   rig.fixture.change({ ops: planReports(rig.view, nodeId, [report]).ops });
-  expect(rig.view.task(id)).toMatchObject(stored);
+  expect(rig.view.task(id)).toMatchObject(texts);
 });
 
 test('the journal of an older release still marks a task as unhealthy', () => {
@@ -45,12 +41,11 @@ test('the journal of an older release still marks a task as unhealthy', () => {
 });
 
 test.each([
-  [3, 1, 'none', '', 'no-node'],
-  [4, 2, 'none', 'held', 'held'],
-  [4, 1, 'none', 'no-node', 'no-node'],
-  [4, 2, 'n1', 'extra-replica', 'extra-replica'],
-])('level %i explains replica %i, confined to %s', (level, slot, node, stored, code) => {
-  const rig = new HomesRig(level);
+  [2, 'none', 'held', 'held'],
+  [1, 'none', 'no-node', 'no-node'],
+  [2, 'n1', 'extra-replica', 'extra-replica'],
+])('a manager explains replica %i, confined to %s', (slot, node, stored, code) => {
+  const rig = new HomesRig();
   const constraints = [`node.id==${node}`];
   rig.create('db', { constraints });
   rig.changeWhileEmpty('db', { replicas: 2, constraints });
