@@ -81,8 +81,8 @@ export class Swarm {
     for (const host of swarm.hosts.slice(1)) {
       await swarm
         .join(host, managers.includes(host) ? 'manager' : 'worker', first)
-        .catch((error: Error) => {
-          if (!mayJoinSlowly || !error.message.includes('continue in the background')) throw error;
+        .catch((error: unknown) => {
+          if (!mayJoinSlowly || !String(error).includes('continue in the background')) throw error;
         });
     }
     await swarm.settled();
