@@ -1,7 +1,7 @@
 // What a command calls the cluster that it works on.
 import type { ClusterIdentity } from '../../proto/http/managers.ts';
 import { printable } from '../render/text.ts';
-import { type CommandContext, DaemonError, type TargetChoice } from './context.ts';
+import type { CommandContext, TargetChoice } from './context.ts';
 import { unlessRefused } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
 
@@ -10,14 +10,7 @@ export async function askIdentity(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<ClusterIdentity> {
-  try {
-    return await callRoute(context, 'GET /shoal/cluster', {}, signal);
-  } catch (error) {
-    // A daemon before 0.7.0 lacks the route, and closes unknown ones to a stack token.
-    if (!(error instanceof DaemonError && [403, 404].includes(error.status))) throw error;
-    const list = await callRoute(context, 'GET /shoal/managers', {}, signal).catch(() => undefined);
-    return { ID: list?.ClusterID ?? '', Name: '' };
-  }
+  return await callRoute(context, 'GET /shoal/cluster', {}, signal);
 }
 
 /** The cluster's name, or empty if it has none. Undefined if the daemon cannot tell. */

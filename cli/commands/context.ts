@@ -1,5 +1,4 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { refusalCode } from '../../common/pure/older-texts.ts';
 import type { RefusalCode } from '../../proto/http/error-codes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { PhaseTimer } from './phase-timer.ts';
@@ -220,19 +219,12 @@ export class DaemonError extends CliError {
     this.name = 'DaemonError';
     this.status = status;
     this.detail = detail;
-    this.code = code ?? refusalCode(text);
+    this.code = code;
   }
 }
 
 export function isRefusal(error: unknown, code: RefusalCode): boolean {
   return error instanceof DaemonError && error.code === code;
-}
-
-/** Returns a rejection handler that explains with `message` why an older daemon lacks the route. */
-export function ifRouteUnknown(message: string): (error: unknown) => never {
-  return (error) => {
-    throw isRefusal(error, 'unknownRoute') ? new CliError(message) : error;
-  };
 }
 
 /**

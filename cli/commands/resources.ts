@@ -199,7 +199,7 @@ export function isNotFound(error: unknown): boolean {
   return error instanceof DaemonError && error.status === 404;
 }
 
-/** Undefined if the daemon lacks the object, or is of an older release and lacks the route. */
+/** Undefined if the daemon lacks the object. */
 export async function unlessNotFound<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
   try {
     return await answer;

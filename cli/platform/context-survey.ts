@@ -63,7 +63,7 @@ async function reach(
   signal: AbortSignal,
 ): Promise<Omit<ReachedCluster, 'context'>> {
   try {
-    const { ClusterID: id, ClusterName: name = '', State } = await probe(endpoint, prompts, signal);
+    const { ClusterID: id, ClusterName: name, State } = await probe(endpoint, prompts, signal);
     if (State === 'ready') return { id, name };
     const known = remembered(endpoint);
     return { id: id || known.id, name: known.name, failure: stateText(State) };

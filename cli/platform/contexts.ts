@@ -16,7 +16,7 @@ export const defaultContext = 'default';
 /** A daemon's address, with the credentials for a `tcp://` one. Certificates and keys are PEM; empty means none. */
 export interface Endpoint {
   readonly host: string;
-  /** Further addresses that the user gave. Older releases read only `host`. */
+  /** Further addresses that the user gave. */
   readonly otherHosts?: readonly string[];
   /** The name of the context that the endpoint was read from. */
   readonly context?: string;

@@ -1,4 +1,4 @@
-import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 
 import { errorCodeHeader } from '../../proto/http/error-codes.ts';
@@ -8,6 +8,7 @@ import {
   newestApiVersion,
   type ApiRange,
 } from '../../common/pure/engine-versions.ts';
+import { belowFloor, floorRelease } from '../../common/pure/feature-levels.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { parseExactJson } from '../../common/pure/json.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
@@ -22,7 +23,7 @@ import { Semaphore } from '../../common/run/semaphore.ts';
 import { defaultHost } from './contexts.ts';
 import { systemClock } from './system-clock.ts';
 import { at, textAt } from '../render/json-fields.ts';
-import { printable } from '../render/text.ts';
+import { compareNatural, printable } from '../render/text.ts';
 import type { Transport } from './transport.ts';
 
 type Body = string | Uint8Array | undefined;
@@ -33,7 +34,10 @@ const sshReads = { clock: systemClock, width: 3, permitMs: 10_000 };
 /** The calls that a daemon passes to its engine as they are. */
 const passedThrough = /^\/(?:images|build)\b/;
 
-/** A client of one daemon's API. Disposing it closes the transport. */
+/** The transports whose daemon is known not to be older than `floorRelease`. */
+const currentDaemons = new WeakSet<Transport>();
+
+/** A client of one daemon's API, which refuses a daemon before `floorRelease`. Disposing it closes the transport. */
 export class DaemonClient implements DaemonApi, Disposable {
   readonly transport: Transport;
   readonly #reads: Semaphore | undefined;
@@ -54,6 +58,8 @@ export class DaemonClient implements DaemonApi, Disposable {
       const response = await this.#send(request, encodeBody(request.body), signal);
       const text = await this.#readText(response, signal);
       const status = response.statusCode ?? 0;
+      // The oldest daemons pass Shoal's routes to their engine, whose 404 would read as "no such object".
+      if (status === 404 && request.path.startsWith('/shoal/')) await this.#askRelease(signal);
       if (status >= 400) throw refusalOf(text, response);
       return this.#decode(text);
     } finally {
@@ -108,12 +114,37 @@ export class DaemonClient implements DaemonApi, Disposable {
   }
 
   async #readRange(signal: AbortSignal): Promise<ApiRange> {
-    const ping = await this.#send({ method: 'GET', path: '/_ping' }, undefined, signal);
-    await this.#readText(ping, signal);
-    const maximum = textAt(ping.headers, 'api-version');
+    const maximum = textAt(await this.#ping(signal), 'api-version');
     if (!isOlder(newestApiVersion, maximum)) return { minimum: '', maximum };
     const version = await this.call({ method: 'GET', path: '/version' }, signal);
     return { minimum: textAt(version, 'MinAPIVersion'), maximum };
+  }
+
+  /** Returns the headers of the response. */
+  async #ping(signal: AbortSignal): Promise<IncomingHttpHeaders> {
+    const ping = await this.#send({ method: 'GET', path: '/_ping' }, undefined, signal);
+    await this.#readText(ping, signal);
+    return ping.headers;
+  }
+
+  /** Pings the daemon unless a response has already shown its version. @throws like `#checkRelease` */
+  async #askRelease(signal: AbortSignal): Promise<void> {
+    if (this.transport.isEngine === true || currentDaemons.has(this.transport)) return;
+    await this.#ping(signal);
+    currentDaemons.add(this.transport);
+  }
+
+  /** Every release names its version in the `Server` header of its own responses. @throws CliError for a daemon that is too old */
+  #checkRelease(response: IncomingMessage): void {
+    const [, version, major] =
+      /^Docker\/((\d+)\.\S+)/.exec(textAt(response.headers, 'server')) ?? [];
+    // A response that the daemon passes through has its engine's version, and those began at 17.
+    if (version === undefined || Number(major) >= 17) return;
+    if (compareNatural(version, floorRelease) < 0) {
+      response.destroy();
+      throw new CliError(belowFloor(`the daemon at ${this.#host}`));
+    }
+    currentDaemons.add(this.transport);
   }
 
   async #send(
@@ -129,6 +160,8 @@ export class DaemonClient implements DaemonApi, Disposable {
     ).toString();
     const { transport } = this;
     const path = await this.#versioned(request.path, signal);
+    // An old daemon would carry out a write without the fields that it does not know, so its version must be known first.
+    if (request.method !== 'GET') await this.#askRelease(signal);
     const options = {
       method: request.method,
       path: query === '' ? path : `${path}?${query}`,
@@ -143,6 +176,8 @@ export class DaemonClient implements DaemonApi, Disposable {
       else sendArchive(outgoing, request.upload, (error) => (source.failure = error));
       // The engine may have been replaced by one that refuses the version.
       if ((await response).statusCode === 400) this.#range = undefined;
+      // `cluster upgrade` reads the version of every node, also of one that is too old.
+      if (transport.isEngine !== true && path !== '/version') this.#checkRelease(await response);
       return await response;
     } catch (error) {
       if (signal.aborted) throw signal.reason;

@@ -1,5 +1,5 @@
 import type { ManagerList } from '../../proto/http/managers.ts';
-import { ConnectionError, DaemonError } from '../commands/context.ts';
+import { ConnectionError } from '../commands/context.ts';
 import { at, textAt } from '../render/json-fields.ts';
 import type { Endpoint } from './contexts.ts';
 import { DaemonClient } from './daemon-client.ts';
@@ -37,17 +37,8 @@ export class ManagerConnection implements Disposable {
       ? undefined
       : setTimeout(expire, deadlines.managerProbeMs);
     const signal = AbortSignal.any([outer, late.signal]);
-    const get = (path: string): Promise<unknown> =>
-      this.#prober.call({ method: 'GET', path }, signal);
     try {
-      return readList(await get('/shoal/managers'));
-    } catch (error) {
-      // An older daemon passes the request to its engine, which needs the admin role and may be down.
-      if (!(error instanceof DaemonError) || [401, 429].includes(error.status)) throw error;
-      const info = await get('/info').catch((second: unknown) => {
-        throw late.signal.aborted ? error : second;
-      });
-      return listOfInfo(at(info, 'Swarm'));
+      return readList(await this.#prober.call({ method: 'GET', path: '/shoal/managers' }, signal));
     } finally {
       clearTimeout(timer);
     }
@@ -67,19 +58,4 @@ function readList(value: unknown): ManagerList {
     State: textAt(value, 'State') as ManagerList['State'],
     Managers: readManagers(at(value, 'Managers')),
   };
-}
-
-function listOfInfo(swarm: unknown): ManagerList {
-  const [ClusterID, state] = [textAt(swarm, 'Cluster', 'ID'), textAt(swarm, 'LocalNodeState')];
-  const asManager = ClusterID === '' ? 'no-quorum' : 'ready';
-  const asMember = at(swarm, 'ControlAvailable') === true ? asManager : 'worker';
-  return readList({
-    ClusterID,
-    NodeID: at(swarm, 'NodeID'),
-    State: state === 'active' ? asMember : state,
-    Managers: [at(swarm, 'RemoteManagers') ?? []].flat().map((one) => ({
-      ID: at(one, 'NodeID'),
-      Addr: textAt(one, 'Addr').replace(/:\d+$/, ''),
-    })),
-  });
 }

@@ -34,7 +34,7 @@ export class ManagerDirectory implements AddressSources {
     this.known = {
       ...before,
       clusterId: list.ClusterID || before.clusterId,
-      clusterName: list.State === 'ready' ? (list.ClusterName ?? '') : before.clusterName,
+      clusterName: list.State === 'ready' ? list.ClusterName : before.clusterName,
       managers,
       reached: { ...Object.fromEntries(others), [list.NodeID]: host },
       model,
@@ -80,7 +80,7 @@ function records(): ReturnType<typeof readRecords> {
   }
 }
 
-/** For a context that `cluster up` of an older release has saved: any recorded node may be a manager. */
+/** For a stored context without known managers, as `cluster up` of an older release has saved it: any recorded node may be a manager. */
 function recordedCluster({ context, host }: Endpoint): KnownManagers {
   const [clusterId, record] = [...records()].findLast(([, one]) => one.context === context) ?? [];
   const nodes = [...(record?.destinations ?? [])];

@@ -178,12 +178,9 @@ function isFound(outcome: Outcome): outcome is Found {
 export function refuseOtherCluster(
   { endpoint, known }: Pick<AddressSources, 'endpoint' | 'known'>,
   host: string,
-  { ClusterID, NodeID, State }: ManagerList,
+  { ClusterID }: ManagerList,
 ): void {
-  if (known.clusterId === '' || ClusterID === known.clusterId) return;
-  // An older daemon names its cluster only while it has a quorum.
-  const isUnknownManager = State === 'no-quorum' && !known.managers.some(({ ID }) => ID === NodeID);
-  if (ClusterID === '' && !isUnknownManager) return;
+  if (known.clusterId === '' || ClusterID === '' || ClusterID === known.clusterId) return;
   const remedy =
     endpoint.context === undefined
       ? `remove ${knownFiles(endpoint).join('')}`

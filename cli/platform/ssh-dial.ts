@@ -12,10 +12,6 @@ import { collectText, sshFailed, type SshLogins, startLine, stop } from './ssh-l
 
 /** Exit codes of `dialScript`. */
 const exits = { noShoal: 71, noDaemon: 72 } as const;
-/** `shoal system dial-stdio` for the releases that lack it, which exit with 2 before they read their input. */
-const oldRelay =
-  'const s=net.connect(process.argv[1]);process.stdin.pipe(s).pipe(process.stdout);' +
-  's.on("error",e=>{console.error(e.message);process.exitCode=1}).on("close",()=>process.stdin.destroy())';
 
 /**
  * Returns a function that connects to the daemon of `ssh://[USER@]HOST[:PORT][/SOCKET]`. Each connection is one `shoal system dial-stdio` on the host.
@@ -43,10 +39,7 @@ function dialScript(socket: string): string {
     `[ -e "$s" ] || [ ! -x "\${s%/*}/" ] || exit ${exits.noDaemon}`,
     '[ -w "$s" ] || [ "$(id -u)" = 0 ] || set -- sudo -n',
     `echo ${startLine}`,
-    '"$@" "$p" -H "unix://$s" system dial-stdio',
-    'c=$?; [ $c = 2 ] || exit $c',
-    'n=$(readlink -f "$p"); n=${n%/*}/../runtime/node; [ -x "$n" ] || n=$(command -v node)',
-    `exec "$@" "$n" -e ${shellWord(oldRelay)} "$s"`,
+    'exec "$@" "$p" -H "unix://$s" system dial-stdio',
   ].join('; ');
 }
 

@@ -51,12 +51,6 @@ export function isHeldMessage(message: string): boolean {
   return /^(?:update|rollback) waiting for /.test(message);
 }
 
-/** `UpdateNews.Code`, for a daemon without conditions. */
-export function updateMessageCode(message: string): 'traffic' | 'verdict' | undefined {
-  if (message.startsWith('update in progress: ')) return 'traffic';
-  return /^\w+ completed./.test(message) ? 'verdict' : undefined;
-}
-
 /** The id of the task that has paused an update or rolled it back. */
 export function blamedTaskIn(message: string): string | undefined {
   return /failure or early termination of task (\w+)/.exec(message)?.[1];
@@ -69,26 +63,6 @@ export function operationErrorCode(error: string): 'cancelled' | 'damaged' | 'la
   const lasting =
     /cancelled|damaged|diverged|disk is full| free\b|never overwrites|not installed|userns/;
   return lasting.test(error) ? 'lasting' : 'failed';
-}
-
-/** For a `MissingNode` without `Code`. */
-export function missingNodeCode(reason: string): 'older-release' | 'unreachable' {
-  return reason.includes('older release') ? 'older-release' : 'unreachable';
-}
-
-/** The image that a plan's note misses in its registry, unless the note has a remedy. */
-export function missingImageIn(message: string): string | undefined {
-  return message.includes('shoal push')
-    ? undefined
-    : /^the image (\S+) cannot be /.exec(message)?.[1];
-}
-
-/** The code of a daemon's error without the header `errorCodeHeader`. A worker's refusal has none, because a manager also sends that text while its role restarts. */
-export function refusalCode(text: string): string | undefined {
-  if (text === 'page not found') return 'unknownRoute';
-  if (text.includes('update out of sequence')) return 'outOfSequence';
-  if (text.startsWith('Swarm is encrypted')) return 'locked';
-  return text.startsWith('This node is not a swarm manager. Use') ? 'notInSwarm' : undefined;
 }
 
 /** What follows `waits` for a reason with which the scheduler holds tasks back; undefined for any other reason. */

@@ -26,8 +26,6 @@ const attemptsMax = 10;
 export async function changeStack(run: Run, name: string, verb: StackVerb): Promise<void> {
   const path = `/shoal/stacks/${encodeURIComponent(name)}`;
   const stack = await read<Stack>(run, path);
-  if (stack.Commands === undefined)
-    throw new Error('every manager needs Shoal 0.5.0; until then, use "shoal compose"');
   if (isInProgress(stack.Release)) throw new Error('a release is in progress');
   const jobs = (await read<ClusterSummary>(run, '/shoal/summary')).Services.filter(isJob);
   const services = stack.Services.filter(({ ID }) => !jobs.some((job) => job.ID === ID));
@@ -42,7 +40,7 @@ export async function changeStack(run: Run, name: string, verb: StackVerb): Prom
   const response = await run.client.post(`${path}/commands`, request);
   const begun = (await response.json()) as { readonly ID: string };
   await waitFor(run, async () => {
-    const command = (await read<Stack>(run, path)).Commands?.find(({ ID }) => ID === begun.ID);
+    const command = (await read<Stack>(run, path)).Commands.find(({ ID }) => ID === begun.ID);
     if (command?.Error) throw new Error(command.Error);
     return services.filter(({ ID }) => command?.Pending.includes(ID));
   });

@@ -73,7 +73,7 @@ const standbyTones = {
 export function standbyHealth(standby: VolumeStandbyInfo): Health {
   const label = capitalize(standbyStateText(standby).replace('-', ' '));
   const doubt = { trusted: undefined, unverified: 'warn', different: 'bad' } as const;
-  const tone = standby.State === 'waiting' ? undefined : doubt[standby.Check?.State ?? 'trusted'];
+  const tone = standby.State === 'waiting' ? undefined : doubt[standby.Check.State];
   return { tone: tone ?? standbyTones[standby.State], label };
 }
 

@@ -58,7 +58,7 @@ export function RoutesPage({ filter }: { readonly filter: string }): VNode {
 }
 
 function RouteRow({ route }: { readonly route: RouteSummary }): VNode {
-  const { ServiceID, Service, URLs = [], Guards = [], Certificates, Problems } = route;
+  const { ServiceID, Service, URLs, Guards = [], Certificates, Problems } = route;
   return (
     <tr class="route">
       <td>

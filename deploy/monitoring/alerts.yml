@@ -250,7 +250,7 @@ groups:
         annotations:
           summary: The certificate of {{ $labels.domain }} has a problem or expires soon. Run shoal route ls.
 
-  # The problems of `shoal status` that no rule above covers. A leader before 0.3.0 does not export them.
+  # The problems of `shoal status` that no rule above covers.
   - name: shoal-problems
     rules:
       - alert: ShoalReleaseFailed

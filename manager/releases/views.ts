@@ -70,7 +70,10 @@ export function listStacks(view: StoreView): readonly http.StackSummary[] {
 }
 
 /** Undefined if the cluster knows no such stack. */
-export function stackDetails(view: StoreView, name: string): http.Stack | undefined {
+export function stackDetails(
+  view: StoreView,
+  name: string,
+): Omit<http.Stack, 'Commands' | 'Contents'> | undefined {
   const [stack, services] = [view.row(Table.stacks, name), servicesOfStack(view, name)];
   const seeded = seededByStack(view, name);
   if (stack === undefined && services.length + seeded.length === 0) return undefined;

@@ -30,7 +30,7 @@ export interface FoundBuild {
   readonly ID?: string | undefined;
   /** True if no node has confirmed the tag's newest image, so that an equal one must be pushed again. */
   readonly NewestLost?: boolean | undefined;
-  /** False until all managers are upgraded. */
+  /** Always true. A client of 0.7.0 reads it. */
   readonly StoresKeys: boolean;
 }
 

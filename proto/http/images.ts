@@ -59,7 +59,7 @@ export interface MissingLayers {
   readonly Missing: readonly string[];
   /** The bytes that have arrived in broken uploads, by the digest of their blob. */
   readonly Received: Readonly<Record<string, number>>;
-  /** True if the daemon takes layers ahead of their push, also as deltas. */
+  /** Always true. A client of 0.7.0 reads it. */
   readonly CanStage?: boolean | undefined;
 }
 

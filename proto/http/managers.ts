@@ -20,8 +20,8 @@ export interface ClusterIdentity {
 export interface ManagerList {
   /** Empty on a node that is in no cluster. */
   readonly ClusterID: string;
-  /** Empty unless the state is `ready` and the cluster has a name. Absent before 0.7.0. */
-  readonly ClusterName?: string;
+  /** Empty unless the state is `ready` and the cluster has a name. */
+  readonly ClusterName: string;
   readonly NodeID: string;
   /** The state of the node that responds. `ready` is a manager with a quorum. */
   readonly State: 'ready' | 'no-quorum' | 'worker' | 'inactive' | 'pending' | 'locked' | 'error';

@@ -41,7 +41,7 @@ export interface NotifierSettings {
 
 export interface NewNotifier {
   readonly Name: string;
-  /** Present if the notifier is limited to events or stacks. A daemon before 0.7.0 ignores those fields. */
+  /** Present if the notifier is limited to events or stacks. A client of 0.7.0 reads it. */
   readonly IsLimited?: true | undefined;
   /** For the type `json`. No other response contains it. */
   readonly SigningSecret?: string | undefined;

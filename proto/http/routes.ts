@@ -7,8 +7,8 @@ export interface RouteSummary {
   /** Empty for a route that only serves forward auth. */
   readonly Hosts: readonly string[];
   readonly Path: string;
-  /** One for each host that does not only redirect. Absent from the list before 0.3.0. */
-  readonly URLs?: readonly string[];
+  /** One for each host that does not only redirect. */
+  readonly URLs: readonly string[];
   readonly StripPath: boolean;
   /** The port on which the tasks listen. */
   readonly Port: number;
@@ -50,11 +50,9 @@ export interface RouteCertificate {
 
 /** A service's first route, with the `Problems` of each node and the traffic of all the service's routes. */
 export interface RouteDetails extends RouteSummary {
-  readonly URLs: readonly string[];
   /** Absent for a service with one route. */
   readonly MoreRoutes?: readonly RouteSummary[];
   readonly Traffic: RouteTraffic;
-  /** Absent before 0.3.0. */
   readonly Recent?: RecentTraffic | undefined;
 }
 
@@ -108,11 +106,11 @@ export interface RouteConfig {
   /** Addresses, CIDR ranges, and services as `service:NAME`. */
   readonly TrustedProxies: readonly string[];
   /** The load balancers that send the PROXY protocol. */
-  readonly ProxyProtocolFrom?: readonly string[];
+  readonly ProxyProtocolFrom: readonly string[];
   /** The connections, and the requests in flight, of one client on a node. Setting 0 restores the default. */
-  readonly ClientConnections?: number;
+  readonly ClientConnections: number;
   /** True while no limit is set, so that `ClientConnections` applies only when a proxy is nearly full. */
-  readonly ClientConnectionsAuto?: boolean;
+  readonly ClientConnectionsAuto: boolean;
   readonly AccessLog: boolean;
   readonly ACMEDirectory: string;
   readonly ACMEDirectoryInUse: string;

@@ -331,7 +331,7 @@ export const shoalRoutes = {
   'GET /shoal/tokens': admin as Route<readonly ApiToken[]>,
   /** Creates a token. Only this response has its credential. */
   'POST /shoal/tokens': { ...admin, status: 201 } as Post<NewTokenRequest, NewToken>,
-  /** Creates a token that is limited to stacks. The route is separate because an older daemon would ignore the limit as a field. */
+  /** Creates a token that is limited to stacks. */
   'POST /shoal/stack-tokens': { ...admin, status: 201 } as Post<NewStackTokenRequest, NewToken>,
   /** Revokes a token. */
   'DELETE /shoal/tokens/:id': { ...admin, status: 204 } as Route<void>,

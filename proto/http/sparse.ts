@@ -1,6 +1,6 @@
 /**
  * A Docker object as a client must expect it: the value, and any field at any depth, may be absent
- * or null. Go omits empty values and writes nil as null, and older daemons lack newer fields.
+ * or null. Go omits empty values and writes nil as null.
  */
 export type Sparse<Value> = SparseFields<Value> | null | undefined;
 

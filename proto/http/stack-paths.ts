@@ -2,7 +2,7 @@
 export interface StackPaths {
   /** The `PathStates` of earlier releases. */
   readonly States: Readonly<Record<string, string>>;
-  /** True if the cluster stores `PathStates`, and all nodes apply the label `shoal.files.owners`. */
+  /** Always true. A client of 0.7.0 reads it. */
   readonly Supported: boolean;
   /** False if some node's engine is too old to mount a subdirectory of a volume. */
   readonly Subpaths: boolean;

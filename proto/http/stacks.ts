@@ -45,9 +45,9 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   readonly Lookups?: string | undefined;
   /** Removes the stack's other services once the release has succeeded. */
   readonly Prune?: boolean | undefined;
-  /** Makes a new stack a preview, or changes a preview's lifetime. A daemon before 0.4.0 ignores it, and its plan has no `Preview`. */
+  /** Makes a new stack a preview, or changes a preview's lifetime. */
   readonly ExpiresSeconds?: number | undefined;
-  /** Starts a new stack on a copy of this stack's data. A daemon before 0.5.0 ignores it, and its plan has no `Copy`. */
+  /** Starts a new stack on a copy of this stack's data. */
   readonly DataFrom?: string | undefined;
   /** Lifts these limits of such a stack for good. */
   readonly Allow?: readonly Allowance[] | undefined;
@@ -74,7 +74,7 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
         readonly Database?: string | undefined;
       }[]
     | undefined;
-  /** The image that the client has built for each pushed tag. The services get it, even if another push has moved the tag since. Ignored before 0.7.0. */
+  /** The image that the client has built for each pushed tag. The services get it, even if another push has moved the tag since. */
   readonly BuiltImages?: readonly { readonly Tag: string; readonly ID: string }[] | undefined;
   /** For a plan only: the hashes of the file trees that will be uploaded first. */
   readonly PendingTrees?: readonly string[] | undefined;
@@ -99,11 +99,11 @@ export interface StackPlan {
   readonly Stack: string;
   /** Identifies the state of the stack that the plan is for. Pushing images and uploading files do not change it. */
   readonly Basis: string;
-  /** The registries' answers, in an opaque form. Absent if none was asked, and before 0.6.0. */
+  /** The registries' answers, in an opaque form. Absent if none was asked. */
   readonly Lookups?: string | undefined;
   /** True if a release would do nothing, so that none is written. */
   readonly Unchanged: boolean;
-  /** For `PlanOnly` with `Data`: the instant of the data, and the release that followed it. An older manager ignores `Data`, and omits this. */
+  /** For `PlanOnly` with `Data`: the instant of the data, and the release that followed it. */
   readonly Data?: { readonly Time: string; readonly Before: number } | undefined;
   /** In the order of their dependencies, followed by the services that the request lacks. */
   readonly Services: readonly PlannedService[];
@@ -120,7 +120,7 @@ export interface StackPlan {
   readonly EmptyVolumes?: readonly EmptyVolume[] | undefined;
   /** True if the caller's role allows restoring them. */
   readonly MayRestore?: boolean | undefined;
-  /** The volumes that have or get a standby. Absent from a daemon that ignores the label `shoal.standby`. */
+  /** The volumes that have or get a standby. */
   readonly Standbys?: readonly PlannedStandby[] | undefined;
   /** Always true. A client of 0.7.0 reads it. */
   readonly SupportsRegistryAuth?: boolean | undefined;
@@ -130,7 +130,7 @@ export interface StackPlan {
   readonly Schedules?: readonly string[] | undefined;
   /** The number of a schedule's release that is in progress and cannot give way. Wait for it, and plan again. */
   readonly AwaitedRelease?: number | undefined;
-  /** Absent if the release has no use for one. Always present for `required`, except from a daemon before 0.5.0. */
+  /** Absent if the release has no use for one. Always present for `required`. */
   readonly Checkpoint?: CheckpointSummary | undefined;
   readonly Preview?: PlannedPreview | undefined;
   /** Present for a stack of `DataFrom`. `Volumes` are those that this release fills. */
@@ -168,11 +168,11 @@ export interface PlanNote {
   readonly Message: string;
   /** In a note about an image that its registry has not confirmed: the image, or empty if some nodes have it. */
   readonly MissingImage?: string | undefined;
-  /** True in a warning about a label that stays without effect. Absent before 0.7.0. */
+  /** True in a warning about a label that stays without effect. */
   readonly NoEffect?: boolean | undefined;
   /** In an error about a volume's label. */
   readonly Label?: { readonly Volume: string; readonly Name: string } | undefined;
-  /** In an error about the value of a service's label: the label's name. Absent before 0.7.0. */
+  /** In an error about the value of a service's label: the label's name. */
   readonly ServiceLabel?: string | undefined;
 }
 
@@ -314,7 +314,7 @@ export interface StackSummary {
     readonly ID: string;
     /** The service's name in the cluster. */
     readonly ServiceName: string;
-    /** The `Name` of each service in its `depends_on`. Absent if it has none, and before 0.4.0. */
+    /** The `Name` of each service in its `depends_on`. Absent if it has none. */
     readonly DependsOn?: readonly string[] | undefined;
   }[];
   /** The latest release. */
@@ -332,10 +332,8 @@ export interface Stack extends StackSummary {
   readonly NoteDigests?: readonly string[] | undefined;
   /** The volumes that a removal with `volumes` deletes. */
   readonly Volumes: readonly string[];
-  /** Absent before 0.4.0. */
-  readonly Contents?: StackContents | undefined;
-  /** Absent until every manager has 0.5.0. */
-  readonly Commands?: readonly CommandStatus[] | undefined;
+  readonly Contents: StackContents;
+  readonly Commands: readonly CommandStatus[];
 }
 
 /** What a stack has at one moment. A client reads it before a removal, and sends it back to resume that removal. */

@@ -15,26 +15,6 @@ export function hasStopMark(spec: Sparse<ServiceSpec>): boolean {
   return spec?.Labels?.[VerbLabel.stopped]?.trim().toLowerCase() === 'true';
 }
 
-/** Returns the spec with these labels. An undefined value removes its label. */
-export function withLabels(
-  spec: Sparse<ServiceSpec>,
-  labels: Readonly<Record<string, string | undefined>>,
-): object {
-  return { ...spec, Labels: { ...spec?.Labels, ...labels } };
-}
-
-/** Undefined if the service is stopped already. @param timeout seconds, in place of its grace period */
-export function stoppedSpec(spec: Sparse<ServiceSpec>, timeout?: number): object | undefined {
-  const marks = { [VerbLabel.stopped]: 'true', [VerbLabel.stopTimeout]: timeout?.toString() };
-  return hasStopMark(spec) ? undefined : withLabels(spec, marks);
-}
-
-/** Undefined unless the service is stopped. */
-export function startedSpec(spec: Sparse<ServiceSpec>): object | undefined {
-  const marks = { [VerbLabel.stopped]: undefined, [VerbLabel.stopTimeout]: undefined };
-  return hasStopMark(spec) ? withLabels(spec, marks) : undefined;
-}
-
 /** True for a task of a stopped service whose container will start again. */
 export function isKeptStopped({
   state,

@@ -18,8 +18,8 @@ export interface TimelineEntry {
   readonly Actor: string;
   /** What changed: `service`, `task`, `node`, `network`, `secret`, `config`, `release`, `problem`, `access` for an exec, a copy or a kill, or `cluster` for anything else. */
   readonly Kind: string;
-  /** What happened, as a stable code such as `service-scale` or `task-failed`. Later releases add codes. Absent before 0.4.0. */
-  readonly Code?: string;
+  /** What happened, as a stable code such as `service-scale` or `task-failed`. Later releases add codes. */
+  readonly Code: string;
   /** The name of the service that the entry is about, or empty. */
   readonly Service: string;
   /** A sentence for people, such as `service web was updated: image web:1 → web:2`. Its wording may change. */

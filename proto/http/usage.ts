@@ -35,6 +35,6 @@ export interface MissingNode {
   readonly ID: string;
   readonly Hostname: string;
   readonly Reason: string;
-  /** The code of `Reason`. Only `GET /shoal/usage` (since 0.4.0) and `GET /shoal/usage/disks` set it, and only the latter to `measuring`. */
-  readonly Code?: 'down' | 'older-release' | 'unreachable' | 'measuring';
+  /** The code of `Reason`. Only `GET /shoal/usage` and `GET /shoal/usage/disks` set it, and only the latter to `measuring`. */
+  readonly Code?: 'down' | 'unreachable' | 'measuring';
 }

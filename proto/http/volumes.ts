@@ -66,8 +66,8 @@ export interface VolumeStandbyInfo {
   readonly HoldsWrites?: boolean | undefined;
   /** When a standby last took over from a lost home. */
   readonly FailedOverAt?: string | undefined;
-  /** The comparison of the two copies. Daemons before 0.5.0 omit it. */
-  readonly Check?: StandbyCheckInfo | undefined;
+  /** The comparison of the two copies. */
+  readonly Check: StandbyCheckInfo;
   /** Why the state is not `in-sync`. */
   readonly Reason?: string | undefined;
 }

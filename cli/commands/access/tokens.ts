@@ -4,7 +4,7 @@ import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type * as http from '../../../proto/http/tokens.ts';
 import { renderList } from '../../render/format.ts';
 import { printable } from '../../render/text.ts';
-import { type CommandContext, ifRouteUnknown, type OutputFlags, usageError } from '../context.ts';
+import { type CommandContext, type OutputFlags, usageError } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
@@ -67,11 +67,7 @@ async function createToken(
     return await callRoute(context, 'POST /shoal/tokens', { body: request }, signal);
   }
   const body = { ...request, Stacks: stack, Grants: grant };
-  return await callRoute(context, 'POST /shoal/stack-tokens', { body }, signal).catch(
-    ifRouteUnknown(
-      'this daemon is too old for --stack, so no token was created: upgrade all managers',
-    ),
-  );
+  return await callRoute(context, 'POST /shoal/stack-tokens', { body }, signal);
 }
 
 function bundleHelp(directory: string): string {

@@ -2,7 +2,6 @@ import type { AddressRequest, FloatingAddressInfo } from '../../../proto/http/ad
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
 import { printJson } from '../resources.ts';
-import { needsUpgrade } from '../risk/risks.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { addressLine, renderAddresses } from './render/addresses.ts';
@@ -16,7 +15,7 @@ export async function runAddressAdd(
   body: AddressRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  await callRoute(context, 'POST /shoal/addresses', { body }, signal).catch(needsUpgrade);
+  await callRoute(context, 'POST /shoal/addresses', { body }, signal);
   const info = await untilSettled(context, body.Address, signal);
   const causes = causesOf(info);
   if (causes.length > 0) {
@@ -74,9 +73,7 @@ export async function runAddressLs(
   flags: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const addresses = await callRoute(context, 'GET /shoal/addresses', {}, signal).catch(
-    needsUpgrade,
-  );
+  const addresses = await callRoute(context, 'GET /shoal/addresses', {}, signal);
   if (flags.json === true) return printJson(context, addresses);
   context.out(renderAddresses(addresses, flags.format));
   for (const text of addresses.flatMap(({ Errors, Warnings }) => [...Errors, ...Warnings]))
@@ -89,6 +86,6 @@ export async function runAddressRm(
   name: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await callRoute(context, 'DELETE /shoal/addresses/:name', { name }, signal).catch(needsUpgrade);
+  await callRoute(context, 'DELETE /shoal/addresses/:name', { name }, signal);
   context.out(`${printable(name)}\n`);
 }

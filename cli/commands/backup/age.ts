@@ -82,7 +82,7 @@ function readPassphrase(context: CommandContext, isRaw = false): string {
   return (context.variable(passphraseVariable, { isRaw }) ?? '').replace(/[\r\n]+$/, '');
 }
 
-/** Version 0.2.0 encrypted with the undecoded variable, including a byte order mark or invalid UTF-8. */
+/** A stored backup of 0.2.0 is encrypted with the undecoded variable, including a byte order mark or invalid UTF-8. */
 function passphrasesToTry(context: CommandContext): readonly string[] {
   const raw = readPassphrase(context, true);
   if (raw === '')

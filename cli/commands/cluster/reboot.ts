@@ -4,7 +4,6 @@ import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import type { ServiceView } from '../../render/views.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
-import { nodeVersions } from '../node/ls.ts';
 import { listServices } from '../resources.ts';
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -12,12 +11,10 @@ import { orFailure } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { bootIdAt, bootIdPath, NodeReboot } from './reboot-node.ts';
 import { isUnderWay, stateOf, writeState } from './reboot-state.ts';
-import { compareVersions, inOrder, roleOf, type RollNode } from './roll-nodes.ts';
-import { quorumCauses, refuse, Roll, type RollRequest } from './roll.ts';
+import { inOrder, roleOf, type RollNode } from './roll-nodes.ts';
+import { quorumCauses, Roll, type RollRequest } from './roll.ts';
 import { listPairs } from '../node/standbys.ts';
 
-/** The first release whose managers keep every task with its data during a reboot. */
-const versionMin = '0.3.0-0';
 /** Time for three failed health checks, ten seconds apart. */
 const balancerMs = 35_000;
 
@@ -36,7 +33,6 @@ export async function runClusterReboot(
 async function rebootAll(roll: Roll, request: RollRequest): Promise<void> {
   const { context, signal } = roll;
   const all = await roll.nodes();
-  refuse(await versionCauses(roll, all));
   const delayMs = await drainDelayMs(roll, request.flags.drainDelay, all.length);
   const chosen = await roll.select(all, isUnderWay);
   const due = chosen.filter((node) => stateOf(node) !== undefined || isUnderWay(node));
@@ -88,20 +84,6 @@ function rebootOrder(nodes: readonly RollNode[]): readonly RollNode[] {
   return inOrder(nodes).toSorted(
     (left, right) => Number(isUnderWay(right)) - Number(isUnderWay(left)),
   );
-}
-
-async function versionCauses(
-  { context, signal }: Roll,
-  all: readonly RollNode[],
-): Promise<string[]> {
-  const versions = await nodeVersions(context, signal);
-  const isOld = ({ id, manager }: RollNode): boolean =>
-    manager !== undefined && compareVersions(versions.get(id) || '0', versionMin) < 0;
-  return all.some(isOld)
-    ? [
-        'a manager runs an older Shoal, which would start tasks on empty volumes. Run "shoal cluster upgrade" first',
-      ]
-    : [];
 }
 
 async function kernelCauses(

@@ -1,7 +1,7 @@
 import { checkClusterName } from '../../../common/pure/cluster-name.ts';
 import { printable } from '../../render/text.ts';
 import { askIdentity, clusterText } from '../cluster-name.ts';
-import { type CommandContext, decoded, ifRouteUnknown } from '../context.ts';
+import { type CommandContext, decoded } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 
 /** `cluster rename`. Asking all contexts afterwards also saves the new name in those that lead here. */
@@ -13,9 +13,7 @@ export async function runClusterRename(
   decoded(() => checkClusterName(name));
   const before = await askIdentity(context, signal);
   if (before.Name !== name)
-    await callRoute(context, 'POST /shoal/cluster/rename', { body: { Name: name } }, signal).catch(
-      ifRouteUnknown('a name for the cluster needs Shoal 0.7.0 or later on every manager'),
-    );
+    await callRoute(context, 'POST /shoal/cluster/rename', { body: { Name: name } }, signal);
   const { target } = context.api;
   const old = target ? ` ${clusterText(target, before.Name)}` : '';
   context.out(`The cluster${old} is now named ${name}.\n`);

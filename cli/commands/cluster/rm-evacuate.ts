@@ -1,7 +1,7 @@
 import type { LeavingVolume, NodeRemoval } from '../../../proto/http/node-removal.ts';
 import { printable } from '../../render/text.ts';
 import { whyAddressWaits } from '../address/moving.ts';
-import { CliError, DaemonError, ifRouteUnknown } from '../context.ts';
+import { CliError, DaemonError } from '../context.ts';
 import { DrainVolumes } from '../node/drain-volumes.ts';
 import { drainedSpec } from '../node/drain.ts';
 import { drainProgress } from '../node/render/moves.ts';
@@ -17,11 +17,7 @@ import type { Baseline, Roll } from './roll.ts';
 import { deadlines } from '../../deadlines.ts';
 
 export async function askLosses({ context, signal }: Roll, { id }: RollNode): Promise<NodeRemoval> {
-  return await callRoute(context, 'GET /shoal/nodes/:id/removal', { id }, signal).catch(
-    ifRouteUnknown(
-      'a manager runs an older Shoal, which cannot tell what the node holds. Run "shoal cluster upgrade" first, with --skip for a dead node',
-    ),
-  );
+  return await callRoute(context, 'GET /shoal/nodes/:id/removal', { id }, signal);
 }
 
 /** Takes the tasks and the data off a node that is to be removed. Each step can be repeated. */

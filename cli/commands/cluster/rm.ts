@@ -1,5 +1,5 @@
 import { printable } from '../../render/text.ts';
-import { askAddresses } from '../address/moving.ts';
+import { callRoute } from '../shoal-api.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { leaveWarnings } from '../swarm/leave.ts';
 import { changeNode } from '../node/update.ts';
@@ -68,7 +68,7 @@ async function planRemoval(roll: Roll, ref: string, abandons: boolean): Promise<
   const node = await reread(roll, found);
   const isAlive = node.state === 'ready' && (own instanceof CliError || own.hasIdentity);
   const losses = await askLosses(roll, node);
-  const addresses = await askAddresses(roll.context, roll.signal);
+  const addresses = await callRoute(roll.context, 'GET /shoal/addresses', {}, roll.signal);
   const plan = { node, others, isAlive, hosts, losses, addresses, abandons };
   const hasOtherManager =
     roll.hosts.link.firstId !== node.id ||

@@ -3,7 +3,7 @@ import { printable } from '../../render/text.ts';
 import { whyAddressWaits } from '../address/moving.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
-import { askList, filterQuery, getNode, isNotFound, getDocker } from '../resources.ts';
+import { askList, filterQuery, getNode, getDocker } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import { parseDestination } from '../ssh-port.ts';
@@ -11,8 +11,7 @@ import { ClusterLock } from './lock.ts';
 import { askInfo, NodeHosts, orFailure } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { readRollNode, type RollNode, whyNeeded, whyUnhealthy } from './roll-nodes.ts';
-import { missingNodeCode } from '../../../common/pure/older-texts.ts';
-import { askReplicaCounts, type ReplicaCounts } from '../conditions.ts';
+import type { ServiceCondition } from '../../../proto/http/conditions.ts';
 import { reasonOf } from '../outage.ts';
 import { waitUntil } from '../waiter.ts';
 import { hasCopyOn, listPairs, untilInSync } from '../node/standbys.ts';
@@ -317,34 +316,22 @@ export class Roll {
     });
   }
 
-  /** The version of the daemon that runs at a destination. 0.2.0 calls itself 0.1.0. */
+  /** The version of the daemon that runs at a destination. */
   async versionAt(destination: string): Promise<string> {
     const answer = await getDocker(this.ports.ssh.api(destination), '/version', this.signal);
     const shoal = (answer?.Components ?? []).find((one) => one?.Name === 'Shoal');
     return shoal?.Version ?? '';
   }
 
-  #services(): Promise<readonly ReplicaCounts[]> {
-    return askReplicaCounts(this.context, this.signal);
+  #services(): Promise<readonly ServiceCondition[]> {
+    return callRoute(this.context, 'GET /shoal/conditions', { query: {} }, this.signal);
   }
 
   /** A node stays `ready` for some seconds without a session, so this asks the managers to call it. */
   async #whyUnconnected({ id, name }: RollNode): Promise<string | undefined> {
-    try {
-      const query = filterQuery({ node: [id] });
-      const [missing] = (await callRoute(this.context, 'GET /shoal/usage', { query }, this.signal))
-        .Missing;
-      if (
-        missing === undefined ||
-        (missing.Code ?? missingNodeCode(missing.Reason)) === 'older-release'
-      )
-        return undefined;
-      return `the managers cannot call ${name}: ${missing.Reason}`;
-    } catch (error) {
-      // A manager of 0.1.0 lacks the route.
-      if (isNotFound(error)) return undefined;
-      throw error;
-    }
+    const query = filterQuery({ node: [id] });
+    const { Missing } = await callRoute(this.context, 'GET /shoal/usage', { query }, this.signal);
+    return Missing[0] && `the managers cannot call ${name}: ${Missing[0].Reason}`;
   }
 }
 

@@ -190,7 +190,7 @@ export class ClusterBuilder {
         await this.#run(host, `cannot close port ${defaultApiPort}`, line);
     });
     const managers = plan.hosts.filter(({ role }) => role === 'manager' && (plan.api ?? hasApi));
-    const why = `it does not serve the remote API, which needs Shoal 0.5.0 and port ${defaultApiPort}`;
+    const why = `it does not serve the remote API, which needs port ${defaultApiPort}`;
     await this.#onAll(managers, (host) =>
       this.#until(host, async () => {
         const check = { script: servesApiScript };

@@ -1,6 +1,6 @@
 /** What `cluster up` checks of an encrypted cluster, before and after the hosts join. */
 import type { EncryptionStatus } from '../../../proto/http/encryption.ts';
-import { type DaemonApi, isRefusal } from '../context.ts';
+import type { DaemonApi } from '../context.ts';
 import { routeRequest } from '../shoal-api.ts';
 import type { Ssh } from '../ssh-port.ts';
 import { isMember } from './host-checks.ts';
@@ -9,21 +9,12 @@ import type { Survey } from './survey.ts';
 import { isWireGuard } from './tools.ts';
 import type { Wishes } from './wishes.ts';
 
-/** Undefined for a daemon that cannot encrypt. */
-async function askEncryption(
-  api: DaemonApi,
-  signal: AbortSignal,
-): Promise<EncryptionStatus | undefined> {
-  try {
-    return (await api.call(routeRequest('GET /shoal/encryption', {}), signal)) as EncryptionStatus;
-  } catch (error) {
-    if (isRefusal(error, 'unknownRoute')) return undefined;
-    throw error;
-  }
+async function askEncryption(api: DaemonApi, signal: AbortSignal): Promise<EncryptionStatus> {
+  return (await api.call(routeRequest('GET /shoal/encryption', {}), signal)) as EncryptionStatus;
 }
 
 export async function isClusterEncrypted(api: DaemonApi, signal: AbortSignal): Promise<boolean> {
-  const { State = 'off' } = (await askEncryption(api, signal)) ?? {};
+  const { State } = await askEncryption(api, signal);
   return State !== 'off' && State !== 'turning-off';
 }
 
@@ -65,8 +56,7 @@ export async function missingTunnel(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const status = await askEncryption(api, signal);
-  if (status === undefined || status.State === 'off')
-    return 'the cluster is not encrypted; see "shoal encryption status"';
+  if (status.State === 'off') return 'the cluster is not encrypted; see "shoal encryption status"';
   const ready = (await readCluster(api, signal)).members.filter(({ state }) => state === 'ready');
   const causes = [...destinations].map(async ([id, destination]) => {
     if (!ready.some((node) => node.id === id)) return undefined;

@@ -2,7 +2,7 @@ import { printable } from '../../render/text.ts';
 import type { LocationFlags } from '../backup/cluster-restore.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, decoded, exitCodes, usageError } from '../context.ts';
-import { askReport } from '../swarm/doctor.ts';
+import { callRoute } from '../shoal-api.ts';
 import { renderDoctor } from '../swarm/render/doctor.ts';
 import { parseDestination } from '../ssh-port.ts';
 import { readCluster, type RunningCluster } from './membership.ts';
@@ -143,7 +143,7 @@ async function checkCluster(
   { cluster, plan }: { readonly cluster: RunningCluster; readonly plan: Plan },
   signal: AbortSignal,
 ): Promise<void> {
-  const report = await askReport({ ...context, api: cluster.api }, signal);
+  const report = await callRoute({ ...context, api: cluster.api }, 'GET /shoal/doctor', {}, signal);
   context.out(renderDoctor(report));
   if (report.Status !== 'fail') return;
   const hasAdded = plan.hosts.some(({ isNew }) => isNew);

@@ -11,7 +11,6 @@ import { interruptionNote } from '../stack/remove.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { awaitStop } from './await-stop.ts';
 import type { FoundStack, StackService } from './find-stack.ts';
-import { startServices, stopServices } from './older-managers.ts';
 
 /** What a command waits for is shown only after this time. */
 const silentMs = 15_000;
@@ -33,13 +32,10 @@ export interface Command {
 /** Returns a function to call for each wave in turn. It resolves once the wave has stopped, or was told to start. */
 export async function beginCommand(
   context: CommandContext,
-  { found: { name, stack }, verb, waves, flags }: Command,
+  { found: { name }, verb, waves, flags }: Command,
   signal: AbortSignal,
 ): Promise<(wave: Wave) => Promise<void>> {
-  if (stack?.Commands === undefined || waves.length === 0)
-    return verb === 'start' || verb === 'restart'
-      ? (wave) => startServices(context, wave, { ...flags, restarts: verb === 'restart' }, signal)
-      : (wave) => stopServices(context, wave, flags, signal);
+  if (waves.length === 0) return () => Promise.resolve();
   const Waves = waves.map((wave) => wave.map(({ ID }) => ID));
   const body = { Verb: verb, Waves, StopSeconds: flags.timeout, Volumes: flags.volumes };
   const begun = await callRoute(
@@ -64,7 +60,7 @@ export async function beginCommand(
         Message = '',
         Awaits,
         Error: result = '',
-      } = Commands?.find(({ ID }) => ID === begun.ID) ?? {};
+      } = Commands.find(({ ID }) => ID === begun.ID) ?? {};
       // Otherwise the caller would go on to remove what someone has just deployed or started.
       const isSpared = ({ ID }: StackService): boolean =>
         Waves.flat().includes(ID) && !Removing.includes(ID);

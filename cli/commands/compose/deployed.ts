@@ -36,12 +36,6 @@ export async function findOwnStack(
   );
 }
 
-/** @throws CliError if the manager is older than 0.4.0, and would ignore what `verb` asks */
-export function requireCurrentManager({ stack }: FoundStack, verb: string): void {
-  if (stack !== undefined && stack.Contents === undefined)
-    throw new CliError(`"compose ${verb}" needs Shoal 0.4.0: upgrade the managers`);
-}
-
 /** Updates a service with the spec that `edit` returns, unless that is undefined. */
 export async function editService(
   context: CommandContext,

@@ -11,7 +11,7 @@ import { type CommandContext, usageError } from '../context.ts';
 import { apiPath, askList, listServices, listTasks, unlessNotFound } from '../resources.ts';
 import { removeKeptLogs, runStackRm, type StackRmFlags } from '../stack/remove.ts';
 import { awaitStop } from './await-stop.ts';
-import { type ChangeArgs, findOwnStack, requireCurrentManager } from './deployed.ts';
+import { type ChangeArgs, findOwnStack } from './deployed.ts';
 import { deployedOf } from './find-stack.ts';
 import { knownDependencies, type StopFlags } from './lifecycle.ts';
 import { beginCommand } from './command.ts';
@@ -37,8 +37,6 @@ export async function runComposeDown(
     if (flags.volumes === true) await unlessNotFound(removeKeptLogs(context, name, signal));
     return;
   }
-  if (flags.volumes === true) requireCurrentManager(found, 'down --volumes');
-  if (flags.timeout !== undefined) requireCurrentManager(found, 'down --timeout');
   const dependencies = knownDependencies(args);
   deployedOf(found, args);
   const going = stack.Services.filter(
@@ -50,7 +48,6 @@ export async function runComposeDown(
   using unlessRemoved = new DisposableStack();
   // The removal stops all at once, but a service may need its dependencies until it has ended.
   const prepare = async (): Promise<boolean> => {
-    if (stack.Contents === undefined) return false;
     // A failed `pre_stop` shows only while its service exists.
     const label = [`${stackNamespaceLabel}=${name}`, HookLabel.pre_stop];
     const stopsAll =
@@ -59,7 +56,7 @@ export async function runComposeDown(
     if (early.length > 0)
       unlessRemoved.defer(() =>
         context.err(
-          signal.aborted && stack.Commands !== undefined
+          signal.aborted
             ? 'Note: the cluster goes on to remove the services; "shoal compose up -d" brings them back\n'
             : 'Note: the services that are left may be stopped; "shoal compose start" starts them\n',
         ),

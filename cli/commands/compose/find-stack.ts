@@ -3,8 +3,8 @@ import type { ComposeOptions } from '../../compose/load/discover.ts';
 import { loadCompose, loadName } from '../../compose/load/load.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
 import { printable } from '../../render/text.ts';
-import { CliError, type CommandContext, isRefusal } from '../context.ts';
-import { isNotFound } from '../resources.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { unlessNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 
 /** What tells a verb of `compose` its project: the flags before the verb, and the working directory. */
@@ -44,16 +44,7 @@ export async function getStack(
   name: string,
   signal: AbortSignal,
 ): Promise<Stack | undefined> {
-  try {
-    return await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-    if (isRefusal(error, 'unknownRoute'))
-      throw new CliError(
-        'this manager cannot deploy Compose projects: upgrade it to 0.3.0 or later',
-      );
-    return undefined;
-  }
+  return await unlessNotFound(callRoute(context, 'GET /shoal/stacks/:name', { name }, signal));
 }
 
 /**

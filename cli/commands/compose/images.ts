@@ -1,6 +1,6 @@
 /** `compose build` and `pull`. */
 import { VerbLabel } from '../../../common/pure/labels.ts';
-import { withDependencies, withLabels } from '../../../proto/http/stop-start.ts';
+import { withDependencies } from '../../../proto/http/stop-start.ts';
 import { readRecipes, withBases } from '../../compose/build/recipes.ts';
 import { printable } from '../../render/text.ts';
 import { readService } from '../../render/views.ts';
@@ -14,7 +14,7 @@ import { prepareProject } from '../stack/project.ts';
 import { getStackPaths } from '../stack/stack-paths.ts';
 import { noteText } from '../stack/render/stacks.ts';
 import { imageOf } from '../../compose/translate/service.ts';
-import { type ChangeArgs, editService, findOwnStack, requireCurrentManager } from './deployed.ts';
+import { type ChangeArgs, editService, findOwnStack } from './deployed.ts';
 import type { StackService } from './find-stack.ts';
 import { loadProject } from './project.ts';
 import { dependenciesOf, namedIn } from './selection.ts';
@@ -102,7 +102,6 @@ export async function runComposePull(
   const { model } = project;
   const named = namedIn(model, services);
   const found = await findOwnStack(context, args, signal);
-  requireCurrentManager(found, 'pull');
   const wanted =
     flags.includeDeps === true ? [...withDependencies(dependenciesOf(model), named)] : named;
   const names = new Set(wanted.filter((name) => model.services[name]?.build === undefined));
@@ -167,7 +166,7 @@ async function markAllButJobs(
       await editService(
         context,
         service.ID,
-        (spec) => withLabels(spec, { [VerbLabel.pull]: 'true' }),
+        (spec) => ({ ...spec, Labels: { ...spec?.Labels, [VerbLabel.pull]: 'true' } }),
         signal,
       );
   }

@@ -8,8 +8,7 @@ import { printable } from '../../render/text.ts';
 import { readService } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { getService, listTasks } from '../resources.ts';
-import { waitForService } from '../service/wait.ts';
-import { type ChangeArgs, editService, findOwnStack, requireCurrentManager } from './deployed.ts';
+import { type ChangeArgs, findOwnStack } from './deployed.ts';
 import { deployedOf, type FoundStack, serviceOf, type StackService } from './find-stack.ts';
 import { type Dependencies, dependenciesOf, withRestarted } from './selection.ts';
 import { awaitServices } from './await-start.ts';
@@ -30,7 +29,6 @@ export async function runComposeStop(
   signal: AbortSignal,
 ): Promise<void> {
   const found = await findOwnStack(context, args, signal);
-  requireCurrentManager(found, 'stop');
   const services = await chosen(context, { found, args, verb: 'stop' }, signal);
   const waves = inWaves(knownDependencies(args), services).toReversed();
   const finish = await beginCommand(
@@ -58,7 +56,6 @@ export async function runComposeStart(
   const dependencies = knownDependencies(args);
   const names = withDependencies(dependencies, args.services);
   const services = await chosen(context, { found, args, names, verb: 'start' }, signal);
-  requireCurrentManager(found, 'start');
   await bringUp(
     context,
     { found, verb: 'start', services, dependencies, flags: args.flags },
@@ -74,7 +71,6 @@ export async function runComposeRestart(
   signal: AbortSignal,
 ): Promise<void> {
   const found = await findOwnStack(context, args, signal);
-  requireCurrentManager(found, 'restart');
   const dependencies = knownDependencies(args);
   const names = withRestarted(args.flags.deps ? dependencies : new Map(), args.services);
   const services = await chosen(context, { found, args, names, verb: 'restart' }, signal);
@@ -84,26 +80,6 @@ export async function runComposeRestart(
     signal,
   );
   report(context, services, 'restarted');
-}
-
-/** Replaces the containers of one service after the other, for a manager of 0.4.0. */
-export async function recreate(
-  context: CommandContext,
-  services: readonly StackService[],
-  signal: AbortSignal,
-): Promise<void> {
-  const edit = (spec: Sparse<ServiceSpec>): object => ({
-    ...spec,
-    TaskTemplate: {
-      ...spec?.TaskTemplate,
-      ForceUpdate: Number(spec?.TaskTemplate?.ForceUpdate ?? 0) + 1,
-    },
-  });
-  for (const service of services) {
-    await editService(context, service.ID, edit, signal);
-    await waitForService(context, service.ID, { flags: { quiet: true } }, signal);
-    report(context, [service], 'recreated');
-  }
 }
 
 /** Like Compose, these verbs also work if the project's files are missing or do not load. */

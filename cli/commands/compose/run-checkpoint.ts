@@ -1,6 +1,6 @@
 import type { DeployRequest } from '../../../proto/http/stacks.ts';
 import { printable } from '../../render/text.ts';
-import { CliError, type CommandContext, ifRouteUnknown } from '../context.ts';
+import { CliError, type CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 import { awaitEnd } from '../stack/follow.ts';
 import { checkpointText } from '../stack/render/checkpoints.ts';
@@ -11,9 +11,11 @@ export async function checkpointFirst(
   input: { readonly name: string; readonly body: DeployRequest },
   signal: AbortSignal,
 ): Promise<void> {
-  const started = callRoute(context, 'POST /shoal/stacks/:name/checkpoints', input, signal);
-  const { Release } = await started.catch(
-    ifRouteUnknown('cannot take a checkpoint: upgrade all managers to 0.6.0 or later'),
+  const { Release } = await callRoute(
+    context,
+    'POST /shoal/stacks/:name/checkpoints',
+    input,
+    signal,
   );
   if (Release === undefined) return context.err('no checkpoint: the stack has no data yet\n');
   context.err('taking a checkpoint\n');

@@ -8,7 +8,7 @@ import { withDependencies } from '../../../proto/http/stop-start.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeService } from '../../compose/model.ts';
 import { printable } from '../../render/text.ts';
-import { type CommandContext, ifRouteUnknown, usageError } from '../context.ts';
+import { type CommandContext, usageError } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import { parseEnv, splitWords } from '../service/spec/shell-words.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -147,9 +147,7 @@ async function createOneOff(
     'POST /shoal/stacks/:name/one-offs',
     { name, body },
     signal,
-  )
-    .catch(adviseOnOutage('The one-off may have been created: see "shoal job ls".'))
-    .catch(ifRouteUnknown('this manager cannot run one-offs: upgrade it to 0.4.0 or later'));
+  ).catch(adviseOnOutage('The one-off may have been created: see "shoal job ls".'));
   return { created, loaded };
 }
 

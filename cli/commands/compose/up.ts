@@ -6,7 +6,6 @@ import { runStackLogs } from '../service/logs.ts';
 import { type DeployArgs, runDeploy } from '../stack/deploy.ts';
 import type { ChangeArgs } from './deployed.ts';
 import { getStack, type ProjectArgs } from './find-stack.ts';
-import { recreate } from './lifecycle.ts';
 import { listTasks } from '../resources.ts';
 import { endedStates } from './inspect.ts';
 
@@ -60,20 +59,6 @@ export async function runComposeUp(
   const plan = await runDeploy(context, args, signal);
   if (flags.dryRun === true) return;
   const name = plan.Stack;
-  if (flags.forceRecreate === true && plan.SupportsRecreate !== true) {
-    const kept = plan.Services.filter(
-      ({ Name, Action, Job, Downtime }) =>
-        !Job &&
-        (Action === 'unchanged' || (Action === 'update' && Downtime === 'none')) &&
-        (services.length === 0 || services.includes(Name)),
-    );
-    const deployed = (await getStack(context, name, signal))?.Services ?? [];
-    await recreate(
-      context,
-      kept.flatMap(({ Name }) => deployed.filter((one) => one.Name === Name)),
-      signal,
-    );
-  }
   if (flags.detach === true || flags.wait === true) return;
   const follow = await isAnyActive(context, name, services, signal);
   if (follow) context.err('following the logs; Ctrl-C leaves the services running\n');

@@ -1,10 +1,9 @@
 import type { EncryptionStatus } from '../../../proto/http/encryption.ts';
 import { printable } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';
-import { CliError, DaemonError, isRefusal } from '../context.ts';
+import { CliError } from '../context.ts';
 import type { CommandContext, OutputFlags } from '../context.ts';
 import { printJson } from '../resources.ts';
-import { needsUpgrade } from '../risk/risks.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, waitFor, type Observation } from '../waiter.ts';
 import { isWanted, renderEncryption, stateLine, troubleLines } from './render/encryption.ts';
@@ -20,16 +19,14 @@ export async function runEncryptionStatus(
   flags: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const status = await askStatus(context, signal).catch(needsUpgrade);
+  const status = await askStatus(context, signal);
   if (flags.json === true) printJson(context, status);
   else context.out(renderEncryption(status));
 }
 
 /** `encryption on` */
 export async function runEncryptionOn(context: CommandContext, signal: AbortSignal): Promise<void> {
-  const before = await callRoute(context, 'POST /shoal/encryption/on', {}, signal).catch(
-    needsUpgrade,
-  );
+  const before = await callRoute(context, 'POST /shoal/encryption/on', {}, signal);
   const { Unconnected, Port } = await awaitEncryption(context, { wanted: true }, signal);
   if (Unconnected === undefined || before.State === 'on') return;
   context.err(
@@ -43,7 +40,7 @@ export async function runEncryptionOff(
   { yes, force = false }: OffFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const before = await askStatus(context, signal).catch(needsUpgrade);
+  const before = await askStatus(context, signal);
   const consequences = [
     'Requests of routes, published ports and networks without "encrypted" will cross between nodes in clear.',
     ...(force ? ['Nodes behind NAT, or behind a firewall that drops VXLAN, will be cut off.'] : []),
@@ -52,20 +49,6 @@ export async function runEncryptionOff(
     await confirm(context, { consequences, question: 'Turn encryption off?', yes }, signal);
   await callRoute(context, 'POST /shoal/encryption/off', { body: { Force: force } }, signal);
   await awaitEncryption(context, { wanted: false }, signal);
-}
-
-/** An older daemon would ignore `Encrypt`, and start a swarm in clear. @throws CliError for such a daemon */
-export async function requireEncryptingDaemon(
-  context: CommandContext,
-  signal: AbortSignal,
-): Promise<void> {
-  try {
-    await askStatus(context, signal);
-  } catch (error) {
-    if (isRefusal(error, 'unknownRoute'))
-      throw new CliError('the daemon runs an older release of Shoal: upgrade it for --encrypt');
-    if (!(error instanceof DaemonError)) throw error;
-  }
 }
 
 /** Follows a switch and prints its outcome. @throws CliError if it goes back or is stuck */

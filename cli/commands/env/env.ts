@@ -15,7 +15,6 @@ import {
   CliError,
   type CommandContext,
   decoded,
-  ifRouteUnknown,
   type OutputFlags,
   usageError,
 } from '../context.ts';
@@ -85,11 +84,8 @@ export async function runEnvGenerate(
   const name = await nameOf(context, args, signal);
   const Length = flags.length === undefined ? undefined : Number(flags.length);
   const input = { name, body: { Names, Length, Encoding: flags.encoding } };
-  // The route is separate, because an older manager would ignore a condition in the body of `set`.
   const route = 'POST /shoal/stacks/:name/variables/generate';
-  const { Changed } = await callRoute(context, route, input, signal).catch(
-    ifRouteUnknown('this manager cannot generate variables: upgrade it to 0.6.0 or later'),
-  );
+  const { Changed } = await callRoute(context, route, input, signal);
   context.out(`Generated ${Changed.join(', ')} for ${name}. The next deploy applies the change.\n`);
 }
 
@@ -164,7 +160,7 @@ export async function runEnvLs(
   const { all, json, format } = args.flags;
   const variables =
     all === true
-      ? await callRoute(context, 'GET /shoal/variables', {}, signal).catch(explainOlder)
+      ? await callRoute(context, 'GET /shoal/variables', {}, signal)
       : (await read(context, args, signal)).Variables;
   const rows = variables.map(({ Name, Stack, State }) => [Name, Stack, State]);
   if (json === true) printJson(context, variables);
@@ -177,9 +173,7 @@ async function read(
   signal: AbortSignal,
 ): Promise<StackVariables> {
   const name = await nameOf(context, args, signal);
-  return await callRoute(context, 'GET /shoal/stacks/:name/variables', { name }, signal).catch(
-    explainOlder,
-  );
+  return await callRoute(context, 'GET /shoal/stacks/:name/variables', { name }, signal);
 }
 
 async function change(
@@ -190,12 +184,7 @@ async function change(
 ): Promise<readonly string[]> {
   const name = await nameOf(context, args, signal);
   const input = { name, body };
-  const { Changed } = await callRoute(
-    context,
-    'POST /shoal/stacks/:name/variables',
-    input,
-    signal,
-  ).catch(explainOlder);
+  const { Changed } = await callRoute(context, 'POST /shoal/stacks/:name/variables', input, signal);
   const done = `${body.Set ? 'Stored' : 'Removed'} ${Changed.join(', ')} for ${name}. The next deploy applies the change.`;
   context.out(
     `${printable(Changed.length > 0 ? done : `The variables of ${name} are unchanged.`)}\n`,
@@ -212,7 +201,3 @@ async function nameOf(
   if (args.options.projectName === '') throw usageError('--project-name is empty');
   return args.options.projectName ?? (await findOwnStack(context, args, signal)).name;
 }
-
-const explainOlder = ifRouteUnknown(
-  'this manager cannot store variables: upgrade it to 0.5.0 or later',
-);

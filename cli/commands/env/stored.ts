@@ -31,8 +31,7 @@ export async function withStoredVariables(
     await checkStoredFiles(context, { options, host: whole }, signal);
     return whole;
   } catch (error) {
-    // A manager before 0.5.0 lacks the route, and its cluster stores no variables.
-    if (!(error instanceof DaemonError && error.status === 404)) onError(error);
+    onError(error);
     return host;
   }
 }

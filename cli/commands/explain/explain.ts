@@ -1,7 +1,7 @@
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { renderExplanation } from './render/explanation.ts';
 import { renderTimeline } from './render/timeline.ts';
-import { CliError, type CommandContext, ifRouteUnknown } from '../context.ts';
+import { CliError, type CommandContext } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { sinceText } from '../since.ts';
@@ -18,8 +18,12 @@ export async function runExplain(
   { service, json = false }: { readonly service: string; readonly json?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  const call = callRoute(context, 'GET /shoal/services/:id/explain', { id: service }, signal);
-  const explanation = await call.catch(explainMissing);
+  const explanation = await callRoute(
+    context,
+    'GET /shoal/services/:id/explain',
+    { id: service },
+    signal,
+  );
   if (json) printJson(context, explanation);
   else context.out(renderExplanation(explanation, context.clock.wallMs()));
   if (explanation.State !== 'converged') throw new CliError('');
@@ -38,8 +42,7 @@ export async function runTimeline(
 ): Promise<void> {
   const seconds = since === undefined ? '' : sinceText(since, context);
   const query = { service, since: seconds, ...(!routine && { 'no-routine': true }) };
-  const call = callRoute(context, 'GET /shoal/timeline', { query }, signal);
-  const report = await call.catch(explainMissing);
+  const report = await callRoute(context, 'GET /shoal/timeline', { query }, signal);
   if (json) {
     printJson(context, report);
     return;
@@ -51,7 +54,3 @@ export async function runTimeline(
   if (Number(seconds) * 1000 < (parseRfc3339(complete) ?? 0))
     context.err(`The timeline is complete since ${complete}. Older routine has been dropped.\n`);
 }
-
-const explainMissing = ifRouteUnknown(
-  'the daemon lacks this command: it is of an older release, or not Shoal',
-);

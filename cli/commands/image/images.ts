@@ -2,7 +2,7 @@ import { humanBytes } from '../../../common/pure/byte-size.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import { isPlainTable, renderList } from '../../render/format.ts';
 import { shortId } from '../../render/text.ts';
-import { type EngineImage, findImage, findOwnImage, getJson } from './build/engine.ts';
+import { type EngineImage, findImage, findOwnImage } from './build/engine.ts';
 import type { DockerHost } from './build/host.ts';
 import { ImageSender } from './build/image-sender.ts';
 import { pushImage, readPush } from './build/push-image.ts';
@@ -84,12 +84,6 @@ async function ownImage(
     throw new CliError('pushing an image needs the admin role');
   });
   if (theirs?.id === image.id) return undefined;
-  if ((await getJson(context.api, '/shoal/stacks', signal)) === undefined) {
-    if (theirs !== undefined) return undefined;
-    throw new CliError(
-      "this manager takes images only from a node's engine: upgrade it to 0.3.0 or later",
-    );
-  }
   if (theirs !== undefined && theirs.content !== image.content)
     report(`the manager's engine has another ${tag}: to push that one, use --from`);
   return image;

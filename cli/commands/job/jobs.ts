@@ -1,8 +1,8 @@
 /** The verbs of `shoal job`. */
 import { renderJobHistory, renderJobList } from './render/jobs.ts';
 import { printable } from '../../render/text.ts';
-import { type CommandContext, type OutputFlags, usageError } from '../context.ts';
-import { isNotFound, listTasks, printJson } from '../resources.ts';
+import type { CommandContext, OutputFlags } from '../context.ts';
+import { listTasks, printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { type WaitFlags, waitForService } from '../service/wait.ts';
 
@@ -57,11 +57,6 @@ export async function runJobStop(
   ref: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const stop = callRoute(context, 'POST /shoal/jobs/:id/stop', { id: ref }, signal);
-  const { Stopped } = await stop.catch(async (error: unknown) => {
-    if (!isNotFound(error)) throw error;
-    await callRoute(context, 'GET /shoal/jobs/:id', { id: ref }, signal);
-    throw usageError('this manager is too old to stop a job: upgrade Shoal there');
-  });
+  const { Stopped } = await callRoute(context, 'POST /shoal/jobs/:id/stop', { id: ref }, signal);
   context.out(`${printable(ref)}: ${Stopped === 0 ? 'no run is active' : 'stopping'}\n`);
 }

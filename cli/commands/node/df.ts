@@ -4,7 +4,7 @@ import type { MissingNode } from '../../../proto/http/usage.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { getNode, isNotFound, printJson } from '../resources.ts';
+import { getNode, printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 
 /** The round after which the slow nodes are named. A node lets each request wait for a second. */
@@ -24,13 +24,7 @@ export async function runNodeDf(
       nodes: ids.join(),
       'max-age': `${Math.floor(context.clock.nowMs() - startMs)}ms`,
     };
-    const found = await callRoute(context, 'GET /shoal/usage/disks', { query }, signal).catch(
-      (error: unknown) => {
-        throw round === 0 && isNotFound(error)
-          ? new CliError('the daemon is too old for "node df"')
-          : error;
-      },
-    );
+    const found = await callRoute(context, 'GET /shoal/usage/disks', { query }, signal);
     for (const disk of found.Disks) {
       if (!json) context.out((all.Disks.length > 0 ? '\n' : '') + renderDisk(disk));
       all.Disks.push(disk);

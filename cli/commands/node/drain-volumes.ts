@@ -1,6 +1,6 @@
 import type { DrainedVolume } from '../../../proto/http/volumes.ts';
 import { drainedVolumeLine } from './render/moves.ts';
-import { CliError, type CommandContext } from '../context.ts';
+import type { CommandContext } from '../context.ts';
 import { OperationLines, printNotes } from '../volume/follow-volume.ts';
 import { isNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -22,22 +22,14 @@ export class DrainVolumes {
     this.#progress = new OperationLines(context.clock);
   }
 
-  /**
-   * Asks what a drain would do. A daemon of an older release has no volumes.
-   * @throws CliError if such a daemon is asked to keep them, because its tasks would leave their data
-   */
+  /** Asks what a drain would do. */
   static async before(
     context: CommandContext,
     { nodeId, keep }: { readonly nodeId: string; readonly keep: boolean },
     signal: AbortSignal,
   ): Promise<DrainVolumes> {
     const drain = new DrainVolumes(context, nodeId);
-    try {
-      drain.#volumes = await drain.#ask(keep, signal);
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-      if (keep) throw new CliError('--keep-volumes needs a newer release of Shoal on the managers');
-    }
+    drain.#volumes = await drain.#ask(keep, signal);
     return drain;
   }
 

@@ -1,7 +1,7 @@
 import { renderNodeList, sortNodes } from './render/node-list.ts';
 import { readNode } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
-import { askList, getInfo, printJson, unlessNotFound } from '../resources.ts';
+import { askList, getInfo, printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 
 export interface NodeLsFlags {
@@ -36,11 +36,11 @@ export async function runNodeLs(
   context.out(renderNodeList(listed, nodeId, flags.format));
 }
 
-/** Shoal's version by node id. Empty if the daemon is older than 0.3.0, which lacks the route. */
+/** Shoal's version by node id. */
 export async function nodeVersions(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
-  const answer = await unlessNotFound(callRoute(context, 'GET /shoal/node-versions', {}, signal));
-  return new Map(answer?.map(({ ID, Version }) => [ID, Version]));
+  const answer = await callRoute(context, 'GET /shoal/node-versions', {}, signal);
+  return new Map(answer.map(({ ID, Version }) => [ID, Version]));
 }

@@ -2,17 +2,20 @@
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { unlessNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 
-/** The volumes with a standby. A daemon of an older release has none. */
+/** The volumes with a standby. */
 export async function listPairs(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<readonly ClusterVolume[]> {
-  const answer = callRoute(context, 'GET /shoal/volumes', { query: { size: false } }, signal);
-  const volumes = (await unlessNotFound(answer)) ?? [];
+  const volumes = await callRoute(
+    context,
+    'GET /shoal/volumes',
+    { query: { size: false } },
+    signal,
+  );
   return volumes.filter(({ Standby }) => Standby !== undefined);
 }
 

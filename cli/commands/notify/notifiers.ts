@@ -2,14 +2,7 @@ import { decodeSetting } from '../../../common/pure/text.ts';
 import type { NotifierSettings } from '../../../proto/http/notifiers.ts';
 import { isPlainTable, renderList } from '../../render/format.ts';
 import { printable } from '../../render/text.ts';
-import {
-  CliError,
-  decoded,
-  ifRouteUnknown,
-  usageError,
-  type CommandContext,
-  type OutputFlags,
-} from '../context.ts';
+import { decoded, usageError, type CommandContext, type OutputFlags } from '../context.ts';
 import { readText } from '../read-text.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -47,12 +40,7 @@ export async function runNotifyAdd(
   const settings = settingsOf(addition);
   const URL = await readUrl(context, addition, signal);
   const body = { ...settings, Name: name, Type: flags.type, URL };
-  const added = await callRoute(context, 'POST /shoal/notifiers', { body }, signal);
-  const { SigningSecret, IsLimited = false } = added;
-  if (!IsLimited && [...(body.Events ?? []), ...(body.Stacks ?? [])].length > 0) {
-    await callRoute(context, 'DELETE /shoal/notifiers/:id', { id: name }, signal);
-    throw new CliError('--events and --stack need Shoal 0.7.0 on every manager');
-  }
+  const { SigningSecret } = await callRoute(context, 'POST /shoal/notifiers', { body }, signal);
   context.out(`Added notifier ${name}. Try it with "shoal notify test ${name}".\n`);
   if (SigningSecret !== undefined)
     context.out(
@@ -75,9 +63,7 @@ export async function runNotifyUpdate(
   };
   if (Object.values(body).every((value) => value === undefined))
     throw usageError('give a URL or a flag that says what to change');
-  await callRoute(context, 'POST /shoal/notifiers/:id/update', { id: name, body }, signal).catch(
-    ifRouteUnknown('"notify update" needs Shoal 0.7.0 on every manager'),
-  );
+  await callRoute(context, 'POST /shoal/notifiers/:id/update', { id: name, body }, signal);
   context.out(`Updated notifier ${name}.\n`);
   await noteUnknownStacks(context, flags, signal);
 }

@@ -1,6 +1,6 @@
 import { formatRisks, renderAllRisks } from './render/risks.ts';
 import { printable } from '../../render/text.ts';
-import { type CommandContext, ifRouteUnknown, type OutputFlags } from '../context.ts';
+import type { CommandContext, OutputFlags } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 
@@ -10,7 +10,7 @@ export async function runRiskLs(
   flags: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const risks = await callRoute(context, 'GET /shoal/risks', {}, signal).catch(needsUpgrade);
+  const risks = await callRoute(context, 'GET /shoal/risks', {}, signal);
   if (flags.json === true) printJson(context, risks);
   else if (flags.format === undefined) context.out(renderAllRisks(risks));
   else context.out(formatRisks(risks, flags.format));
@@ -22,16 +22,6 @@ export async function runRiskChange(
   { verb, IDs }: { readonly verb: 'accept' | 'unaccept'; readonly IDs: readonly string[] },
   signal: AbortSignal,
 ): Promise<void> {
-  const changed = await callRoute(
-    context,
-    `POST /shoal/risks/${verb}`,
-    { body: { IDs } },
-    signal,
-  ).catch(needsUpgrade);
+  const changed = await callRoute(context, `POST /shoal/risks/${verb}`, { body: { IDs } }, signal);
   for (const id of changed.IDs) context.out(`${printable(id)}\n`);
 }
-
-/** Explains the error of a daemon that lacks the routes of risks. */
-export const needsUpgrade: (error: unknown) => never = ifRouteUnknown(
-  'the manager runs an older release of Shoal: upgrade it for this command',
-);

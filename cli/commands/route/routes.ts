@@ -68,11 +68,6 @@ export async function runRouteConfig(
   const settings = Object.values(body).some((value) => value !== undefined)
     ? await callRoute(context, 'POST /shoal/route-settings', { body }, signal)
     : await callRoute(context, 'GET /shoal/route-settings', {}, signal);
-  const isNew = (body.ProxyProtocolFrom ?? body.ClientConnections) !== undefined;
-  if (isNew && settings.ClientConnections === undefined)
-    throw usageError(
-      'this manager ignores --proxy-protocol-from and --client-connections: upgrade Shoal there',
-    );
   if (flags.json === true) printJson(context, settings);
   else context.out(renderRouteSettings(settings));
 }

@@ -17,9 +17,9 @@ import {
   type ProgressScreen,
 } from '../context.ts';
 import { jobObserver } from '../job/follow-job.ts';
-import { getService, isNotFound, listTasks, getObject } from '../resources.ts';
+import { getService, isNotFound, listTasks, getObject, unlessNotFound } from '../resources.ts';
 import type { ServiceCondition } from '../../../proto/http/conditions.ts';
-import { askConditions } from '../conditions.ts';
+import { callRoute } from '../shoal-api.ts';
 import { isOutage } from '../outage.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { deadlines } from '../../deadlines.ts';
@@ -108,7 +108,10 @@ async function followService(
       observeJob = jobObserver(shown, { service, iteration }, signal);
       return await observeJob();
     }
-    const [condition] = (await askConditions(context, { service: serviceId }, signal)) ?? [];
+    const query = { service: serviceId };
+    const conditions = callRoute(context, 'GET /shoal/conditions', { query }, signal);
+    // The next poll reports a service that has just been removed.
+    const [condition] = (await unlessNotFound(conditions)) ?? [];
     const filters = { service: [serviceId], '_up-to-date': ['true'] };
     const tasks = withObstacles(await listTasks(context, filters, signal), condition);
     const nowMs = context.clock.nowMs();

@@ -6,7 +6,6 @@ import { awaitSchedule } from './follow.ts';
 import { withImageHints } from './image-hints.ts';
 import type { ProjectImages } from './images.ts';
 import type { PreparedProject } from './project.ts';
-import { checkLoginSupport } from './registry-auth.ts';
 import { checkClusterLevel } from './too-old.ts';
 
 interface Planning {
@@ -33,7 +32,6 @@ export async function buildAndPlan(
   const ask = async (given?: StackPlan): Promise<StackPlan> => {
     const plan = given ?? (await request(signal));
     if (!isPlanOnly && (await awaitSchedule(context, plan, signal))) return await ask();
-    checkLoginSupport(body, plan);
     return await withImageHints(images, { plan, body }, signal);
   };
   const unbuilt = await images.decide(prepared.recipes, signal, isPlanOnly ? undefined : request);

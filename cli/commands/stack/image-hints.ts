@@ -1,4 +1,3 @@
-import { missingImageIn } from '../../../common/pure/older-texts.ts';
 import { loginRegistryOf } from '../../../common/pure/registry-auth.ts';
 import type { ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
@@ -15,7 +14,7 @@ export async function withImageHints(
   signal: AbortSignal,
 ): Promise<StackPlan> {
   const hinted = async (note: PlanNote): Promise<PlanNote> => {
-    const image = note.MissingImage ?? missingImageIn(note.Message);
+    const image = note.MissingImage;
     if (!image) return note;
     const local = await images.engine(signal);
     const isOwn = local && (await findOwnImage(local, image, signal));

@@ -204,7 +204,7 @@ export class ProjectImages implements AsyncDisposable {
     if (this.#targets.length > 0) await this.#pushAll(signal);
     const lanes = new Lanes(parallelRecords);
     const record = async ({ tag, decision, id }: Target): Promise<void> => {
-      if (id === undefined || !decision.storesKeys) return;
+      if (id === undefined) return;
       const isNew = decision.ids === undefined && (await this.#builds.access(signal)) !== 'none';
       const body = { Tag: tag, ID: id, Key: isNew ? this.#keyOf(decision) : undefined };
       // Records that change the store could conflict, so they share a lane.

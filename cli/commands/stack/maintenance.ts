@@ -2,7 +2,6 @@ import { parseDuration } from '../../../common/pure/duration.ts';
 import type { StackMaintenance } from '../../../proto/http/routes.ts';
 import { printable } from '../../render/text.ts';
 import { usageError, type CommandContext } from '../context.ts';
-import { unlessNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { maintenanceText } from './render/maintenance.ts';
 
@@ -35,9 +34,7 @@ export async function runStackMaintenance(
   };
   const list = (): Promise<readonly StackMaintenance[]> =>
     callRoute(context, 'GET /shoal/maintenance', {}, signal);
-  const earlier = await unlessNotFound(list());
-  if (earlier === undefined)
-    throw usageError('this manager is too old for maintenance: upgrade Shoal there');
+  const earlier = await list();
   await callRoute(context, 'POST /shoal/stacks/:name/maintenance', { name, body }, signal);
   const entry = (await list()).find(({ Stack }) => Stack === name);
   const allowed = earlier.find(({ Stack }) => Stack === name)?.Allow ?? [];

@@ -68,7 +68,9 @@ export function prepareProject(
   const { recipes, ...built } = readRecipes(project, builds, disk);
   const all = [
     ...read.findings,
-    ...findings.filter(({ path }) => !project.isAnchor(path) || String(path[1]) in projectKeys),
+    ...findings.filter(
+      ({ path }) => !project.isAnchor(path) || projectKeys.includes(String(path[1])),
+    ),
     ...(loaded.skipsBuilds === true ? [] : built.findings),
   ];
   const text = ({ kind, path, message }: Finding): string =>

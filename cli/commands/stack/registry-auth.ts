@@ -1,9 +1,7 @@
 import { loginRegistryOf } from '../../../common/pure/registry-auth.ts';
 import type { ReleaseRequest } from '../../../proto/http/release-request.ts';
-import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { Recipe } from '../../compose/build/recipes.ts';
 import { textAt } from '../../render/json-fields.ts';
-import { CliError } from '../context.ts';
 import type { DockerHost } from '../image/build/host.ts';
 
 /** `--with-registry-auth`: gives each service whose image is not built the client's login for its own registry. */
@@ -20,12 +18,4 @@ export async function withLogins(
   for (const registry of new Set(registries))
     if (registry !== undefined) logins.set(registry, await docker.login(registry, signal));
   return Services.map((one, index) => ({ ...one, RegistryAuth: logins.get(registries[index]) }));
-}
-
-/** An older daemon ignores the logins. @throws CliError */
-export function checkLoginSupport({ Services }: ReleaseRequest, plan: StackPlan): void {
-  if (plan.SupportsRegistryAuth !== true && Services.some(({ RegistryAuth }) => RegistryAuth))
-    throw new CliError(
-      '--with-registry-auth needs a newer version of Shoal on the manager: upgrade it, or use "shoal registry login"',
-    );
 }

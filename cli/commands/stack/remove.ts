@@ -2,7 +2,7 @@ import type { Stack, StackRemoval } from '../../../proto/http/stacks.ts';
 import { printable, printableLines } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { adviseOnOutage, isOutage } from '../outage.ts';
+import { isOutage } from '../outage.ts';
 import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
 import { expiryText } from './render/previews.ts';
@@ -126,7 +126,6 @@ async function remove(
     'The stack may be partly removed: see "shoal stack ls". Running the command again removes all that the stack then has.';
   const target = { name, query: { volumes, keep: spared.join(',') || undefined } };
   const first = callRoute(context, 'DELETE /shoal/stacks/:name', target, signal);
-  if (Contents === undefined) return await first.catch(adviseOnOutage(advice()));
   try {
     return await first;
   } catch (error) {

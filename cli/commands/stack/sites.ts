@@ -21,7 +21,7 @@ export async function printUrls(
 ): Promise<void> {
   // The check of the certificates reports a failure to read the routes.
   const routes = await routesOf(context, plan, signal).catch(() => []);
-  for (const url of routes.flatMap(({ URLs = [] }) => URLs)) context.out(`  ${printable(url)}\n`);
+  for (const url of routes.flatMap(({ URLs }) => URLs)) context.out(`  ${printable(url)}\n`);
 }
 
 /** Prints only warnings, also if the routes cannot be read: the release has succeeded. */

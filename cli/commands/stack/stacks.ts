@@ -74,8 +74,6 @@ export async function runStackRollback(
     { name, body: { ...body, Answers: flags.accept, PlanOnly: true } },
     signal,
   );
-  if ((flags.data ?? flags.undo ?? flags.before) && plan.Data === undefined)
-    throw new CliError('rolling data back needs a newer version of Shoal on every manager');
   const data = plan.Data
     ? `the data returns to before release ${plan.Data.Before} (${humanAgo(parseRfc3339(plan.Data.Time) ?? 0, context.clock.wallMs())})`
     : 'data is not rolled back';

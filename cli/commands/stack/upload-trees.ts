@@ -60,7 +60,7 @@ export async function uploadTrees(
   }
 }
 
-/** Sends the smallest patch to a tree that this deploy replaces. Returns false if there is none, or the manager is too old or has lost it. */
+/** Sends the smallest patch to a tree that this deploy replaces. Returns false if there is none, or the manager has lost that tree. */
 async function uploadPatch(
   context: CommandContext,
   { stack: name, paths, disk }: Upload,

@@ -3,7 +3,6 @@ import type { Problem } from '../../../proto/http/problems.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { readService } from '../../render/views.ts';
-import { askConditions } from '../conditions.ts';
 import type { CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 import { plainLabel } from '../../../common/pure/route-names.ts';
@@ -16,8 +15,8 @@ export async function askHealthyStacks(
   problems: readonly Problem[],
   signal: AbortSignal,
 ): Promise<readonly (readonly string[])[]> {
-  const [conditions = [], stacks] = await Promise.all([
-    askConditions(context, {}, signal),
+  const [conditions, stacks] = await Promise.all([
+    callRoute(context, 'GET /shoal/conditions', { query: {} }, signal),
     callRoute(context, 'GET /shoal/stacks', {}, signal),
   ]);
   const states = new Map(conditions.map(({ ID, State }) => [ID, State]));

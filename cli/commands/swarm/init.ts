@@ -1,13 +1,12 @@
 import { rotateLogsLabel } from '../../../common/pure/labels.ts';
-import { CliError, type CommandContext, decoded, onOwnNode } from '../context.ts';
-import { awaitEncryption, requireEncryptingDaemon } from '../encryption/encryption.ts';
+import { type CommandContext, decoded, onOwnNode } from '../context.ts';
+import { awaitEncryption } from '../encryption/encryption.ts';
 import { parseCertExpiry, parseCount } from '../service/spec/quantities.ts';
 import { given } from '../service/spec/template.ts';
 import { isClusterEncrypted } from '../cluster/up-encryption.ts';
 import { runUnlockKey } from './unlock.ts';
 import { checkClusterName, isClusterName } from '../../../common/pure/cluster-name.ts';
 import { getDocker } from '../resources.ts';
-import { callRoute } from '../shoal-api.ts';
 
 export interface InitFlags {
   readonly name?: string;
@@ -36,7 +35,6 @@ export async function runInit(
 ): Promise<void> {
   const context = onOwnNode(outer);
   const body = { ...buildInit(flags), ClusterName: await chooseName(outer, flags, signal) };
-  if (flags.encrypt === true) await requireEncryptingDaemon(context, signal);
   const nodeId = await context.api.call({ method: 'POST', path: '/swarm/init', body }, signal);
   const id = typeof nodeId === 'string' ? nodeId : '';
   context.out(`Swarm initialized: current node (${id}) is now a manager.\n`);
@@ -52,15 +50,13 @@ async function chooseName(
   { name, forceNewCluster }: InitFlags,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const own = onOwnNode(context);
   if (name !== undefined) {
     decoded(() => checkClusterName(name));
-    const list = await callRoute(own, 'GET /shoal/managers', {}, signal);
-    if (list.ClusterName !== undefined) return name;
-    throw new CliError('--name needs Shoal 0.7.0 or later on this node');
+    return name;
   }
   if (forceNewCluster === true || context.api.target === undefined) return undefined;
   const { context: chosen = 'default' } = context.api.target.place();
+  const own = onOwnNode(context);
   const text = chosen === 'default' ? (await getDocker(own.api, '/info', signal))?.Name : chosen;
   return text && isClusterName(text) ? text : 'cluster';
 }

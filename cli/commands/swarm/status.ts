@@ -17,9 +17,8 @@ import {
   type InfoView,
   type ServiceView,
 } from '../../render/views.ts';
-import { askConditions } from '../conditions.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';
-import { askList, getDocker, printJson, unlessNotFound, unlessRefused } from '../resources.ts';
+import { askList, getDocker, printJson, unlessRefused } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { countCauses } from '../../../proto/http/problem-groups.ts';
 import { askName } from '../cluster-name.ts';
@@ -47,8 +46,6 @@ const unfoldedServicesMax = 20;
 
 const clockSlackMs = 600_000;
 
-const tooOld = 'this daemon is too old to list the problems of the swarm: upgrade it';
-
 /**
  * `status`: prints a summary of this node, its swarm, the services and the manager's list of
  * problems and risks. With `--json` it prints the API's responses.
@@ -70,7 +67,7 @@ export async function runStatus(
   const [lists, listed, risks, restore, encryption, addresses, name, maintenance] = isAsked
     ? await Promise.all([
         orRefusal(askSwarm(context, flags, signal)),
-        orRefusal(unlessNotFound(callRoute(context, 'GET /shoal/problems', {}, signal))),
+        orRefusal(callRoute(context, 'GET /shoal/problems', {}, signal)),
         stacks === undefined ? askRisks(context, signal) : undefined,
         // Only a cluster that comes from a restore responds.
         unlessRefused(callRoute(context, 'GET /shoal/restore', {}, signal)),
@@ -124,9 +121,7 @@ export async function runStatus(
       `This token is limited to ${printable(stacks)}. Other stacks, the problems of nodes, and risks are not shown.\n`,
     );
   if (refusal !== undefined) throw refusal;
-  const isOld = isAsked && known === undefined;
-  if (flags.check === true) check(info, problems, isOld);
-  else if (isOld) context.err(`${tooOld}\n`);
+  if (flags.check === true) check(info, problems);
 }
 
 function clusterFact({ api }: CommandContext, name: string | undefined): string | undefined {
@@ -146,8 +141,7 @@ function noteClock(context: CommandContext, systemTime: string): void {
 }
 
 /** A node that cannot tell whether its swarm works fails the check too. A worker checks only itself. */
-function check(info: InfoView, problems: readonly Problem[], isOld: boolean): void {
-  if (isOld) throw new CliError(tooOld);
+function check(info: InfoView, problems: readonly Problem[]): void {
   const length = countCauses(problems);
   if (length > 0) throw new CliError(`${String(length)} ${length === 1 ? 'problem' : 'problems'}`);
   if (problems.length > 0) throw new CliError('maintenance is in progress');
@@ -179,10 +173,10 @@ async function askSwarm(
   { json = false }: StatusFlags,
   signal: AbortSignal,
 ): Promise<Lists> {
-  const [nodes, services, volumeProblems = []] = await Promise.all([
+  const [nodes, services, volumeProblems] = await Promise.all([
     askList(context, '/nodes', {}, signal),
     askList(context, '/services', {}, signal),
-    unlessNotFound(callRoute(context, 'GET /shoal/volumes/problems', {}, signal)),
+    callRoute(context, 'GET /shoal/volumes/problems', {}, signal),
   ]);
   // The screen needs tasks only to show which images run during an update.
   const service = services
@@ -203,8 +197,10 @@ async function shownServices(
 ): Promise<readonly ServiceView[]> {
   const views = services.map(readService);
   if (!nodes.some((node) => readNode(node).state === 'down')) return views;
-  const conditions = await orRefusal(askConditions(context, {}, signal));
-  if (conditions === undefined || conditions instanceof DaemonError) return views;
+  const conditions = await orRefusal(
+    callRoute(context, 'GET /shoal/conditions', { query: {} }, signal),
+  );
+  if (conditions instanceof DaemonError) return views;
   const working = new Map(conditions.map(({ ID, Working }) => [ID, Working]));
   return views.map((service) => {
     const { id, status } = service;
@@ -219,9 +215,7 @@ async function askRisks(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<readonly Risk[] | undefined> {
-  const answer = await orRefusal(
-    unlessNotFound(callRoute(context, 'GET /shoal/risks', {}, signal)),
-  );
+  const answer = await orRefusal(callRoute(context, 'GET /shoal/risks', {}, signal));
   if (!(answer instanceof DaemonError)) return answer;
   context.err(`cannot list the risks: ${printable(answer.message)}\n`);
   return undefined;

@@ -7,7 +7,7 @@ import { FramedStream } from '../../../proto/streams/framed-stream.ts';
 import { joinStreams, piecesOf } from '../../../proto/streams/join.ts';
 import { memoryConnection } from '../../../common/run/rpc/memory-connection.ts';
 import { printable } from '../../render/text.ts';
-import { CliError, type CommandContext, DaemonError, isRefusal, usageError } from '../context.ts';
+import { type CommandContext, DaemonError, usageError } from '../context.ts';
 import { callRoute, routeRequest } from '../shoal-api.ts';
 
 export interface LoopbackListener extends Disposable {
@@ -62,13 +62,8 @@ function parsePorts(text: string): { readonly local: number; readonly port: numb
 
 /** Returns the task that connections go to now, as text. */
 async function check(context: CommandContext, query: Remote, signal: AbortSignal): Promise<string> {
-  try {
-    const { Task, Node } = await callRoute(context, 'GET /shoal/port-forward', { query }, signal);
-    return printable(`${Task} on ${Node}`);
-  } catch (error) {
-    if (!isRefusal(error, 'unknownRoute')) throw error;
-    throw new CliError('the manager runs an older release of Shoal; upgrade it to forward ports');
-  }
+  const { Task, Node } = await callRoute(context, 'GET /shoal/port-forward', { query }, signal);
+  return printable(`${Task} on ${Node}`);
 }
 
 /** Carries all local connections over one connection to the manager, which it opens again after a loss. */

@@ -7,7 +7,6 @@ import { CliError, type CommandContext, DaemonError, usageError } from '../conte
 import { isOutage } from '../outage.ts';
 import { readText } from '../read-text.ts';
 import { printJson } from '../resources.ts';
-import { needsUpgrade } from '../risk/risks.ts';
 import { callRoute } from '../shoal-api.ts';
 import { readCredentials } from '../credentials-file.ts';
 
@@ -58,9 +57,6 @@ export async function runRepositorySet(
     Schedule: schedule?.trim() === 'none' ? '' : schedule,
     Keep: keep,
   };
-  // A daemon of 0.3.0 would ignore the newer fields. It lacks this route, so the call fails instead.
-  if (location === undefined || (schedule ?? keep) !== undefined)
-    await callRoute(context, 'GET /shoal/risks', {}, signal).catch(needsUpgrade);
   const response = await callRoute(
     context,
     'POST /shoal/volumes/repository',

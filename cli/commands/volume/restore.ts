@@ -6,13 +6,7 @@ import { printable } from '../../render/text.ts';
 import { shortSnapshot, timeWithAge } from './render/volume-backups.ts';
 import { agoText, replacedSize, undoHint } from './render/volumes.ts';
 import { confirm } from '../confirm.ts';
-import {
-  CliError,
-  type CommandContext,
-  exitCodes,
-  ifRouteUnknown,
-  usageError,
-} from '../context.ts';
+import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
 import { followVolumeOperation } from './follow-volume.ts';
 import { callRoute } from '../shoal-api.ts';
 
@@ -38,8 +32,8 @@ export async function runVolumeRestore(
   args: RestoreArguments,
   signal: AbortSignal,
 ): Promise<void> {
-  if (args.flags.cancel === true) await cancel(context, args, signal).catch(explainOldDaemon);
-  else if (args.flags.undo === true) await undo(context, args, signal).catch(explainOldDaemon);
+  if (args.flags.cancel === true) await cancel(context, args, signal);
+  else if (args.flags.undo === true) await undo(context, args, signal);
   else await restore(context, args, signal);
 }
 
@@ -140,7 +134,3 @@ async function cancel(
     : `The volume has no data, and its services wait for "shoal volume recover ${shellQuote(name)} --to NODE" with --from backup or --from empty.`;
   context.out(`${printable(`Cancelled the restore of ${name}. ${state}`)}\n`);
 }
-
-const explainOldDaemon = ifRouteUnknown(
-  'this manager cannot undo or cancel a restore: upgrade it to 0.4.0 or later',
-);

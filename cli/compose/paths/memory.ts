@@ -17,7 +17,7 @@ type Fact = 'checkout' | 'system' | 'owner' | 'seen' | 'content' | `in ${string}
 
 /** What earlier releases have decided about a project's paths, and what this one adds. Paths are absolute. */
 export class PathMemory {
-  /** Undefined for a manager before 0.4.0. */
+  /** Undefined if the project mounts none of its paths. */
   readonly cluster: StackPaths | undefined;
   readonly #project: ProjectSource;
   readonly #classes: Readonly<Record<string, string>>;
@@ -33,13 +33,9 @@ export class PathMemory {
     this.cluster = cluster;
   }
 
-  get isSupported(): boolean {
-    return this.cluster?.Supported === true;
-  }
-
   /** The `PathStates` of the release. */
   get states(): Readonly<Record<string, string>> | undefined {
-    if (!this.isSupported) return undefined;
+    if (this.cluster === undefined) return undefined;
     return Object.fromEntries([...this.#added].map(([path, all]) => [path, JSON.stringify(all)]));
   }
 

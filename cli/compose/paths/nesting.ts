@@ -104,7 +104,6 @@ function whyApart(
     memory.get(source, `in ${memory.shown(parent)}`) === 'apart'
   )
     return deployedApart;
-  if (!memory.isSupported) return 'some node runs a release before 0.4.0';
   if (!fitOneNode(model, [...inner, ...outer])) return 'their services are placed differently';
   const hasReplicas = outer.some(
     (use) => isWriter(use) && replicasOf(model.services[use.service]) > 1,

@@ -61,7 +61,7 @@ export function dataOwner(
   const [owner, seen] = [memory.get(source, 'owner'), memory.get(source, 'seen')];
   const status = disk.status(disk.realPath(source) ?? source);
   const isNew = memory.classOf(root) === undefined;
-  if (disk.isMac === true && isNew && !isUploaded && memory.isSupported) {
+  if (disk.isMac === true && isNew && !isUploaded) {
     const empty = status ?? missingRoot;
     const usable = formatOwnership(usableStatus(scope, { source, uses, isData: true }, empty));
     memory.set(source, 'seen', formatOwnership(empty));
@@ -79,7 +79,7 @@ export function dataOwner(
   if (isUploaded || (isNew && local === defaultOwnership)) memory.set(source, 'seen', local);
   if (isUploaded || local === seen || local === defaultOwnership) return owner;
   if (!isNew && !isChosen && !isFirstOwner) return owner;
-  const isApplied = memory.isSupported && !memory.isFilled(root);
+  const isApplied = !memory.isFilled(root);
   if (isApplied) {
     memory.set(source, 'seen', local);
     memory.set(source, 'owner', local);
@@ -88,11 +88,9 @@ export function dataOwner(
   }
   const use = uses.find(isWriter);
   const [ids, mode] = [`${status.uid}:${status.gid}`, status.mode.toString(8)];
-  const why = memory.isSupported ? 'while its volume is empty' : 'once all nodes run 0.4.0';
   const target = JSON.stringify(use?.mount.target ?? '');
-  const how = memory.isSupported ? `run --rm -u 0 --entrypoint "" ` : 'exec -u 0 ';
   use?.place.changed(
-    `${memory.shown(source)} has the owner ${ids} and the mode ${mode} here, which a deploy applies only ${why}; to change existing data, run: shoal compose ${how}${use.service} sh -c 'chown -R ${ids} ${target} && chmod ${mode} ${target}'`,
+    `${memory.shown(source)} has the owner ${ids} and the mode ${mode} here, which a deploy applies only while its volume is empty; to change existing data, run: shoal compose run --rm -u 0 --entrypoint "" ${use.service} sh -c 'chown -R ${ids} ${target} && chmod ${mode} ${target}'`,
   );
   return isApplied ? local : owner;
 }

@@ -100,7 +100,7 @@ function classify(reading: Reading, source: string): void {
   const isFile = real !== undefined && disk.status(real)?.kind === 'file';
   const around = dataAround(classified, source);
   if (around !== undefined && !isFile && (declared ?? remembered) === undefined) {
-    if (!memory.isSupported || memory.cluster?.Subpaths === true) return;
+    if (memory.cluster?.Subpaths !== false) return;
     // A file that a container has yet to create cannot have its own volume.
     if (memory.classOf(around) !== undefined || (real === undefined && fileLike.test(source))) {
       own[0]?.place.changed(
@@ -192,14 +192,14 @@ function treeOf(
     (classified.get(`${source}/${path}`)?.pathClass ?? 'config') !== 'config';
   const options = { keepsOwners, isLeftOut };
   const deployed = memory.cluster?.Trees ?? [];
-  // Read-only files that a release before 0.4.0 has shipped keep their hash until they change.
+  // A stored tree of read-only files from before 0.4.0 has no owners. Those files keep their hash until they change.
   if (
     !keepsOwners &&
     (memory.get(source, 'checkout') ?? memory.get(source, 'system')) === undefined &&
-    (!memory.isSupported || deployed.length > 0)
+    deployed.length > 0
   ) {
     const older = packPath(disk, source, pathClass, options);
-    if (!memory.isSupported || deployed.includes(older?.hash ?? '')) return older;
+    if (deployed.includes(older?.hash ?? '')) return older;
   }
   const uses = usesOf(reading, source);
   const owned =

@@ -7,7 +7,6 @@ import {
   serviceLabels,
   standbyLabel,
 } from '../../../common/pure/labels.ts';
-import type { Feature } from '../../../common/pure/feature-levels.ts';
 import type { Place } from './findings.ts';
 import {
   makesRoute,
@@ -23,30 +22,22 @@ export interface Extension {
   readonly hasTemplates: boolean;
 }
 
-/** Keys of `x-shoal`, each with the feature that the cluster needs for it, or `client` if no daemon sees it. */
-export type KeyFeatures = Readonly<Record<string, Feature | 'client'>>;
-
 /** The keys of the project's own `x-shoal`. */
-export const projectKeys: KeyFeatures = {
-  cluster: 'client',
-  updates: 'imageUpdates',
-  checkpoint: 'checkpoints',
-  'checkpoint-timeout': 'checkpointLimits',
-  'checkpoint-pause': 'checkpointLimits',
-};
+export const projectKeys: readonly string[] = [
+  'cluster',
+  'updates',
+  'checkpoint',
+  'checkpoint-timeout',
+  'checkpoint-pause',
+];
 
 /** A service's keys that are no labels. `mounts` classifies paths. */
-export const serviceKeys: KeyFeatures = {
-  templates: 'fullTemplates',
-  mounts: 'fileTrees',
-  updates: 'imageUpdates',
-};
-const otherKeys = Object.keys(serviceKeys);
+export const serviceKeys: readonly string[] = ['templates', 'mounts', 'updates'];
 
 /** True for a key of a service's `x-shoal`, or for the first part of one. */
 export function isServiceKey(given: string): boolean {
   const start = `${given.replaceAll('-', '_')}.`;
-  return [...labelOfKey.keys(), ...otherKeys].some((key) => `${key}.`.startsWith(start));
+  return [...labelOfKey.keys(), ...serviceKeys].some((key) => `${key}.`.startsWith(start));
 }
 
 /** Reads `x-shoal`, the typed form of the `shoal.*` labels. The manager checks the values. */
@@ -68,7 +59,7 @@ export function readExtension(given: unknown, place: Place): Extension {
 /** The labels for the value of `keys`, which stands at `place`. */
 function labelsAt(value: unknown, keys: readonly string[], place: Place): [string, string][] {
   const key = keys.join('.').replaceAll('-', '_');
-  if (otherKeys.includes(key) || value === null) return [];
+  if (serviceKeys.includes(key) || value === null) return [];
   const label = labelOfKey.get(key);
   if (label !== undefined && serviceLabels.get(label)?.isMapping) {
     if (isMapping(value)) return [[label, JSON.stringify(value)]];
@@ -89,7 +80,7 @@ function labelsAt(value: unknown, keys: readonly string[], place: Place): [strin
   if (key === 'standby') {
     place.refused(`a standby belongs to a volume: set ${standbyLabel} in its labels`);
   } else if (label === undefined) {
-    const known = [...labelOfKey.keys(), ...otherKeys];
+    const known = [...labelOfKey.keys(), ...serviceKeys];
     const near = known.find((one) => one.startsWith(`${key}.`)) ?? nearWord(key, known);
     place.refused(near === undefined ? 'unknown key' : `unknown key: did you mean ${near}?`);
   } else if (items.some((item) => typeof item === 'object')) {

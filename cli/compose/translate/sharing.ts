@@ -87,7 +87,7 @@ export function translateSharing(scope: ServiceScope): boolean {
     );
     const joins = /^(?:service|container):[^:,]+$/.test(value);
     isShared ||= isJoined || joins;
-    // Release 0.3.0 ignored `shareable`, and its tasks need not be replaced while nothing joins them.
+    // `shareable` has no effect while nothing joins the task. Stored specs lack its label, which would replace their tasks.
     if (['', ...plain].includes(value) || (key === 'ipc' && value === 'shareable' && !isJoined))
       continue;
     const condition = service.depends_on?.[serviceAt(model, value) ?? '']?.condition;

@@ -96,9 +96,8 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
 }
 
 function refuseUnknownKeys(keys: readonly string[], place: Place): void {
-  const known = Object.keys(projectKeys);
-  for (const key of keys.filter((one) => !known.includes(one))) {
-    const hint = suggestion(key, known) || `; the keys here are ${known.join(', ')}`;
+  for (const key of keys.filter((one) => !projectKeys.includes(one))) {
+    const hint = suggestion(key, projectKeys) || `; the keys here are ${projectKeys.join(', ')}`;
     place
       .at(key)
       .refused(isServiceKey(key) ? 'it belongs in the x-shoal of a service' : `unknown key${hint}`);

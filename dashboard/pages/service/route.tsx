@@ -47,7 +47,7 @@ export function RouteCard({ serviceId: id }: { readonly serviceId: string }): VN
 
 function routeRows(route: RouteSummary): [string, string | undefined][] {
   return Object.entries({
-    Address: route.URLs?.join(', '),
+    Address: route.URLs.join(', '),
     'Sent to': `port ${route.Port}${route.StripPath ? `, without ${route.Path}` : ''}`,
     TLS: route.TLS,
     Guards: route.Guards?.map(guardText).join('\n'),

@@ -26,7 +26,7 @@ export function AddressesCard({ cluster, stack }: AddressesProps): VNode {
   const services = useLive<readonly Service[]>(`/services?${filters({ label })}`);
   const routed = (routes.data ?? [])
     .filter(({ ServiceID }) => stack.Services.some(({ ID }) => ID === ServiceID))
-    .flatMap(({ URLs = [], Service: name }) =>
+    .flatMap(({ URLs, Service: name }) =>
       URLs.map((text) => ({
         text,
         url: isLinkable(text) ? text : undefined,

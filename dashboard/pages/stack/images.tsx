@@ -19,7 +19,7 @@ import { ReleaseAction } from './release-action.tsx';
 const pollMs = 300_000;
 const tones = { 'up-to-date': 'good', outdated: 'warn', unknown: 'idle' } as const;
 
-/** The services that follow a registry's tag. A stack without any has no card, nor has a daemon before 0.6.0. */
+/** The services that follow a registry's tag. A stack without any has no card. */
 export function ImagesCard({ stack: { Name, Release } }: { readonly stack: StackSummary }): VNode {
   const { client } = useSession();
   const path = `/shoal/stacks/${encodeURIComponent(Name)}`;

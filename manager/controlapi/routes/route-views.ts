@@ -3,12 +3,7 @@ import { LoginLabel, GuardLabel } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { NodeRouteReport } from '../../../proto/gen/routes.ts';
 import { RouteTls, type HttpRoute, type RouteSettings } from '../../../proto/gen/specs.ts';
-import type {
-  RouteCertificate,
-  RouteSummary,
-  RouteTraffic,
-  RouteDetails,
-} from '../../../proto/http/routes.ts';
+import type { RouteCertificate, RouteSummary, RouteTraffic } from '../../../proto/http/routes.ts';
 import { endpointSetOf } from '../../agents/dispatcher/endpoint-set.ts';
 import { certificateProblems } from '../../https/status.ts';
 import { loginOutage } from '../../reports/problems/routes.ts';
@@ -35,7 +30,7 @@ export function routeSummary(
   row: ServiceRow,
   route: HttpRoute,
   certificates?: ReadonlyMap<string, RouteCertificate>,
-): RouteSummary & Pick<RouteDetails, 'URLs'> {
+): RouteSummary {
   const labels =
     labelsByRoute(row.current.spec.labels).get(route.name) ?? new Map<string, string>();
   const tlsHosts = route.tls === RouteTls.off ? [] : route.hosts;

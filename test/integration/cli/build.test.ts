@@ -60,7 +60,7 @@ const recorded = (name: string) => readFileSync(join(daemon.folder, `bin/docker.
 
 test('the values of arguments and secrets reach docker only through its environment', async () => {
   expect(await deploy('args: { KEY: hunter2 }, secrets: [s], no_cache: true')).toBe(
-    'cannot skip the build of web: a manager runs an older version of Shoal\nbuilding web\ncompose.yaml:1: services.web.build: the build failed:\n  bad ***\nnothing was changed\n',
+    'building web\ncompose.yaml:1: services.web.build: the build failed:\n  bad ***\nnothing was changed\n',
   );
   expect(recorded('args')).toContain(
     '--build-arg=KEY --no-cache=true --secret="id=s","env=SHOAL_BUILD_SECRET_0" --',
@@ -102,14 +102,14 @@ test('a stack token uploads its build and records the key, by which the next bui
   engine.answer('GET /images/get', { text: 'the archive' });
   daemon.answer('GET /shoal/whoami', { json: { Role: 'operator', Stacks: ['shop'] } });
   daemon.answer(`${stack}/images`, { text: `${JSON.stringify({ Tag: 'shop-web:latest', ID })}\n` });
-  daemon.answer(`${stack}/builds/record`, { status: 204 });
+  daemon.answer('POST /shoal/images/layers/find', { status: 501, json: { message: 'no room' } });
   const build = async (found) => {
-    daemon.answer(`${stack}/builds/find`, { json: { StoresKeys: true, ...found } });
+    daemon.answer(`${stack}/builds/find`, { json: found });
     const args = ['compose', '--project-directory', daemon.folder, 'build'];
     return (await runShoal(daemon.host, args, '', variables())).err;
   };
   expect(await build({})).toBe(
-    "building web with the builder far\npushing shop-web\n  sent 11B from this machine's engine\n",
+    "building web with the builder far\npushing shop-web\n  cannot send single layers: no room\n  sent 11B from this machine's engine\n",
   );
   expect(recorded('args')).toMatch(/^far buildx build --load .*--platform=linux\/amd64/);
   expect(await build({ ID })).toMatch(/^skipping the build of web: .*\n$/);
@@ -132,7 +132,7 @@ test("a build starts on the base's last digest, and the registry's response deci
     const keys: string[] = [];
     daemon.answer(`${stack}/builds/find`, ({ body: { Keys } }) => {
       keys.push(Keys[0]);
-      return { json: { StoresKeys: true, ID: Keys[0] === heldKey ? 'held' : undefined } };
+      return { json: { ID: Keys[0] === heldKey ? 'held' : undefined } };
     });
     const args = ['deploy', '--project-directory', daemon.folder];
     return { keys, err: (await runShoal(daemon.host, args, '', variables())).err };
@@ -249,7 +249,7 @@ test("the relay passes a BuildKit session's repeated headers and its bytes", asy
 
 test.for([
   ['once', { text: '\n' }, ['first', 'repeat']],
-  ['never with an older daemon', { status: 404, json: { message: 'page not found' } }, ['first']],
+  ['never if the daemon frees nothing', { status: 500, json: { message: 'no engine' } }, ['first']],
 ])('a build on a full node is repeated %s', async ([, response, phases]) => {
   for (const one of [daemon, engine]) one.answer('GET /info', { json: { ID: 'same' } });
   daemon.answer('POST /shoal/builds/room', response);

@@ -55,7 +55,7 @@ describe('service update', () => {
         version = 13;
         if (query['version'] === '13') return { json: {} };
         const message = 'rpc error: code = Unknown desc = update out of sequence';
-        return { status: 500, json: { message } };
+        return { status: 500, code: 'outOfSequence', json: { message } };
       });
     expect(await shoal('service update -d --replicas 3 web')).toMatchObject({ code: 0, err: '' });
     expect(daemon.seen('POST /services/s1/update')).toHaveLength(2);
@@ -99,6 +99,7 @@ test.each(['service rollback -d web', 'service update --rollback -d web'])(
   async (line) => {
     daemon.answer('GET /services/web', { json: web }).answer('POST /services/s1/update', {
       status: 500,
+      code: 'outOfSequence',
       json: { message: 'update out of sequence' },
     });
     expect(await shoal(line)).toMatchObject({ code: 1 });

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
+import { belowFloor } from '../../../common/pure/feature-levels.ts';
 import { infoJson, nodeJson, serviceJson, taskJson } from '../../lib/cli/cli-objects.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { type Outcome, runShoal } from './lib/run.ts';
@@ -29,10 +30,50 @@ function words(line: string): readonly string[] {
   return line.split(' ');
 }
 
+describe('a daemon before the last release', () => {
+  const refused = () => ({
+    code: 1,
+    out: '',
+    err: `${belowFloor(`the daemon at ${daemon.host}`)}\n`,
+  });
+
+  test('gives no result', async () => {
+    daemon.version = '0.6.0';
+    daemon.answer('GET /shoal/risks', { json: [] });
+    expect(await shoal('risk', 'ls')).toEqual(refused());
+  });
+
+  test('gets no write', async () => {
+    daemon.version = '0.6.0';
+    expect(await shoal('encryption', 'on')).toEqual(refused());
+    expect(daemon.requests).toEqual([]);
+  });
+
+  test("is not believed if it passes Shoal's routes to its engine", async () => {
+    daemon.version = '28.2.2';
+    daemon.answer('GET /_ping', () => {
+      daemon.version = '0.1.0';
+      return { text: 'OK' };
+    });
+    expect(await shoal('compose', '-p', 'shop', 'down')).toEqual(refused());
+  });
+
+  test.each(['0.7.0', '0.10.0'])('is not %s, and a read spares the ping', async (version) => {
+    daemon.version = version;
+    daemon
+      .answer('GET /_ping', { text: 'OK' })
+      .answer('GET /shoal/cluster', { json: { ID: 'c1', Name: '' } })
+      .answer('POST /shoal/cluster/rename', { status: 204 });
+    expect((await shoal('cluster', 'rename', 'staging')).code).toBe(0);
+    expect(daemon.seen('GET /_ping')).toEqual([]);
+  });
+});
+
 describe('swarm verbs', () => {
   test('init sends what was given and says which node is now a manager', async () => {
     daemon.answer('POST /swarm/init', { json: 'n1aaaaaaaaaaaaaaaaaaaaaaa' });
     daemon.answer('GET /info', { json: { Name: 'box-1' } });
+    daemon.answer('GET /shoal/encryption', { json: { State: 'off' } });
     const outcome = await shoal(
       ...words('init --advertise-addr 10.0.0.1 --task-history-limit 3'),
       ...words('--default-addr-pool 10.8.0.0/16 --availability drain'),
@@ -107,7 +148,7 @@ describe('swarm verbs', () => {
     expect((await shoal('node', 'ls', '-q')).out).toBe('n1aaaaaaaaaaaaaaaaaaaaaaa\n');
   });
 
-  test('node ls shows versions, and works with a daemon that knows none', async () => {
+  test('node ls shows versions, and none for a node that has not reported one', async () => {
     const id = 'n1aaaaaaaaaaaaaaaaaaaaaaa';
     const list = (): ReturnType<typeof shoal> =>
       shoal('node', 'ls', '--format', '{{.Hostname}}={{.ShoalVersion}}');
@@ -115,8 +156,8 @@ describe('swarm verbs', () => {
       .answer('GET /nodes', { json: [nodeJson({ id, hostname: 'box' })] })
       .answer('GET /info', { json: infoJson() });
     expect(await list()).toMatchObject({ code: 0, out: 'box=\n' });
-    daemon.answer('GET /shoal/node-versions', { json: [{ ID: id, Version: '0.2.0' }] });
-    expect(await list()).toMatchObject({ code: 0, out: 'box=0.2.0\n' });
+    daemon.answer('GET /shoal/node-versions', { json: [{ ID: id, Version: '0.7.0' }] });
+    expect(await list()).toMatchObject({ code: 0, out: 'box=0.7.0\n' });
   });
 });
 
@@ -187,21 +228,6 @@ describe('status', () => {
     expect(await shoal('status', '--check')).toMatchObject({ code: 0, err });
   });
 
-  test('a default schedule is not sent to a daemon that would ignore it', async () => {
-    const outcome = await shoal('volume', 'repository', 'set', '/b', '--schedule', '@daily');
-    expect(outcome).toMatchObject({ code: 1, err: expect.stringContaining('older release') });
-  });
-
-  test('shows the services of an older daemon, and does not call them fine', async () => {
-    answerLists();
-    const shown = {
-      out: expect.stringMatching(/web .*1\/2.*\n$/),
-      err: expect.stringContaining('too old to list the problems'),
-    };
-    expect(await shoal('status')).toMatchObject({ code: 0, ...shown });
-    expect(await shoal('status', '--check')).toMatchObject({ code: 1, ...shown });
-  });
-
   test.each([
     [{}, 0, ''],
     [{ Warnings: ['the disk is full'] }, 1, 'Problems:\n  the disk is full'],
@@ -233,12 +259,6 @@ describe('doctor', () => {
     daemon.answer('GET /shoal/doctor', { json });
     const { code, out } = await shoal('doctor', '--json');
     expect([code, JSON.parse(out)]).toEqual([0, json]);
-  });
-
-  test('says so when the daemon is too old for it', async () => {
-    daemon.answer('GET /shoal/doctor', { status: 404, json: { message: 'page not found' } });
-    const { code, err } = await shoal('doctor');
-    expect([code, err]).toEqual([1, expect.stringContaining('older release')]);
   });
 });
 

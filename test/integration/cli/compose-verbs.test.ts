@@ -69,8 +69,6 @@ test.each([
   ['run -v .:/backup web', 2, 'would not reach this machine'],
   ['run -v a:: web', 2, '--volume a::'],
   ['run -it web', 2, 'standard input is not a terminal'],
-  ['down -v --yes', 1, 'needs Shoal 0.4.0'],
-  ['stop', 1, 'needs Shoal 0.4.0'],
 ])('refuses %s', async (line, code, text) => {
   expect(await compose(line)).toMatchObject({ code, err: expect.stringContaining(text) });
 });
@@ -105,7 +103,6 @@ test.each([false, true])(
 function answerPaths(States = {}) {
   const json = {
     States,
-    Supported: true,
     Subpaths: false,
     Trees: [],
     FilledVolumes: [],

@@ -99,15 +99,10 @@ test('passes nothing on without the token, or from another host name or origin',
   expect(daemon.requests).toEqual([]);
 });
 
-test('names a port in use and an older daemon', async () => {
+test('names a port in use', async () => {
   expect((await runShoal(daemon.host, ['dashboard', '--port', link.port])).err).toContain(
     'it is in use',
   );
-  daemon.answer('GET /ui/', { status: 404, json: { message: 'page not found' } });
-  expect(await runShoal(daemon.host, ['dashboard'])).toMatchObject({
-    code: 1,
-    err: expect.stringContaining('older release'),
-  });
 });
 
 test('outlasts a lost connection, and ends with Ctrl-C', async () => {

@@ -104,57 +104,23 @@ function runVersions(managers: string[], workers: string[] = []) {
   daemon.answer('GET /shoal/node-versions', { json: nodes }).answer('GET /nodes', { json: nodes });
 }
 
-test('refuses every key that a manager is too old for, before it plans or builds', async () => {
-  runVersions(['0.7.0', '0.5.0'], ['0.3.0']);
+test('refuses a label that a manager is too old for, before it plans or builds', async () => {
+  runVersions(['0.8.0', '0.7.0'], ['0.7.0']);
   const keys = `    x-shoal:
-      route: [{ host: a.test }, { host: b.test, port: 81 }]
-      updates: notify
-    labels: { shoal.http.timeout: 5m, shoal.http.probe: /up }
-x-shoal: { checkpoint: auto, checkpoint-pause: 5s }
+      route: { host: a.test, open: true }
 `;
   expect(await deploy(keys)).toMatchInlineSnapshot(`
     {
       "code": 1,
-      "err": "compose.yaml:9: x-shoal.checkpoint-pause: it needs Shoal 0.6.0 or later on every manager
-    compose.yaml:7: services.web.x-shoal.updates: it needs Shoal 0.6.0 or later on every manager
-    compose.yaml:2: services.web: label shoal.http.timeout needs Shoal 0.6.0 or later on every manager
-    compose.yaml:5: services.web.x-shoal: label shoal.http.2.host needs Shoal 0.6.0 or later on every manager
-    n2 runs 0.5.0: upgrade with "shoal cluster upgrade"
+      "err": "compose.yaml:5: services.web.x-shoal: label shoal.http.open needs Shoal 0.8.0 or later on every manager
+    n2 runs 0.7.0: upgrade with "shoal cluster upgrade"
     nothing was changed
     ",
       "out": "",
     }
   `);
   expect(daemon.seen('POST /shoal/stacks/shop/plan')).toEqual([]);
-  runVersions(['0.10.0', '0.6.1', ''], ['0.5.0']);
-  expect((await deploy(keys)).code).toBe(0);
-});
-
-test.each([
-  ['0.3.0', 'label shoal.share.network needs Shoal 0.4.0', '    network_mode: none\n'],
-  [
-    '0.3.0',
-    'label shoal.standby needs Shoal 0.4.0',
-    '    volumes: [data:/data]\nvolumes: { data: { labels: { shoal.standby: 1G } } }\n',
-  ],
-  ['0.3.0', '--expires needs Shoal 0.4.0', '', '--expires', '1d'],
-  ['0.4.0', '--data-from needs Shoal 0.5.0', '', '--data-from', 'other'],
-])('on %s, %s', async (version, message, keys, ...flags) => {
-  runVersions([version]);
-  daemon.answer('GET /shoal/stacks/other', { json: { Name: 'other', PathClasses: {} } });
-  expect(await deploy(keys, ...flags)).toMatchObject({
-    code: 1,
-    err: expect.stringContaining(message),
-  });
-});
-
-test('what is off, or what 0.3.0 has always deployed, passes', async () => {
-  runVersions(['0.3.0']);
-  const keys = `    x-shoal: { updates: off, templates: true }
-    ipc: shareable
-    pre_stop: [{ command: [sync] }]
-x-shoal: { checkpoint: off }
-`;
+  runVersions(['0.10.0', '0.8.1', ''], ['0.7.0']);
   expect((await deploy(keys)).code).toBe(0);
 });
 
@@ -194,11 +160,8 @@ test.each([
   expect(out + err).not.toContain('hunter2');
 });
 
-test('a flag overrides the key for checkpoints, and an older manager cannot ignore a demand', async () => {
+test('a flag overrides the key for checkpoints', async () => {
   const key = 'x-shoal: { checkpoint: required }\n';
-  runVersions(['0.4.0']);
-  expect((await deploy(key)).err).toContain('x-shoal.checkpoint: it needs Shoal 0.5.0');
-  expect((await deploy('', '--checkpoint')).code).toBe(1);
   expect((await deploy(key, '--no-checkpoint')).code).toBe(0);
   expect((await deploy('x-shoal: { checkpoint: off }\n')).code).toBe(0);
   expect(daemon.seen(releaseRoute).map(({ body }) => body.Checkpoint)).toEqual(['off', 'off']);
@@ -336,11 +299,6 @@ test('a refusal has all questions, and the whole command that answers them', asy
   expect(err).toMatch(
     /run: shoal .*deploy.* --prune.* --yes --accept leave\/web\/rows --accept 'mount\/web\/\/my data'\n/,
   );
-});
-
-test('a manager without releases is named as the cause', async () => {
-  daemon.answer('GET /shoal/stacks/shop', { status: 404, json: { message: 'page not found' } });
-  expect(await deploy('')).toMatchObject({ code: 1, err: expect.stringContaining('upgrade it') });
 });
 
 test.for([

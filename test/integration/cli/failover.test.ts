@@ -119,19 +119,15 @@ test("a verb for one node stays with the context's own address", async () => {
   expect([m1, m2, m3].map((one) => one.seen('POST /swarm/leave').length)).toEqual([1, 0, 0]);
 });
 
-test('learns from an older daemon, and warns of a manager that it cannot reach', async () => {
-  const RemoteManagers = ['m1', 'm2', 'far'].map((NodeID) => ({ NodeID, Addr: `${NodeID}:2377` }));
-  for (const [NodeID, daemon] of Object.entries({ m1, m2 })) {
-    const Swarm = {
-      NodeID,
-      LocalNodeState: 'active',
-      ControlAvailable: true,
-      Cluster: { ID: 'c1' },
-      RemoteManagers,
-    };
-    daemon.answer('GET /shoal/managers', { status: 404 }).answer('GET /info', { json: { Swarm } });
-  }
-  expect((await shoal('context create old ssh://m1')).err).toMatch(
+test('warns of a manager that it cannot reach', async () => {
+  const Managers = ['m1', 'm2', 'far'].map((ID) => ({
+    ID,
+    Hostname: ID,
+    Addr: ID,
+    Reachable: true,
+  }));
+  for (const daemon of [m1, m2]) report(daemon, { Managers });
+  expect((await shoal('context create other ssh://m1')).err).toMatch(
     /2 of 3 managers, and cannot fail over to far:\n.*No route to host/,
   );
 });

@@ -23,7 +23,7 @@ const shoal = (line: string) => runShoal(daemon.host, line.split(' '));
 const updates = () => daemon.seen('POST /nodes/n1/update');
 
 test('update changes only what its flags name, and retries after a concurrent change', async () => {
-  const late = { status: 500, json: { message: 'update out of sequence' } };
+  const late = { status: 500, code: 'outOfSequence', json: { message: 'update out of sequence' } };
   daemon.answer('POST /nodes/n1/update', () => (updates().length === 1 ? late : { text: '' }));
   const line = 'node update --availability drain --label-add c=x=y --label-rm a box';
   expect(await shoal(line)).toEqual({ code: 0, out: 'box\n', err: '' });

@@ -10,7 +10,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { ApiClient } from '../../../cli/platform/api-client.ts';
-import { DaemonError } from '../../../cli/commands/context.ts';
 import { runPortForward } from '../../../cli/commands/task/port-forward.ts';
 import { listenOnLoopback } from '../../../cli/commands/task/platform/loopback-listener.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
@@ -280,8 +279,6 @@ test('it says at the start why it cannot forward', async () => {
   await expect(forward(`${onLoopback}:${port}`)).rejects.toThrow(`port ${onLoopback} is in use`);
   await expect(forward(`:${onLoopback}`)).rejects.toThrow("only on the container's own loopback");
   await expect(forward(':4')).rejects.toThrow('db.1 on node two: nothing listens on port 4');
-  const old = { call: () => Promise.reject(new DaemonError(404, 'page not found')) };
-  await expect(forward(`:${port}`, old)).rejects.toThrow('the manager runs an older release');
   world.role = 'operator';
   await expect(forward(`:${port}`)).rejects.toMatchObject({ status: 403 });
   const upgrade = { method: 'POST', path: `/shoal/port-forward?target=db&port=${port}` } as const;

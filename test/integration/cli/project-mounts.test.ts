@@ -16,7 +16,6 @@ function project(given, classes = {}) {
   onTestFinished(() => fs.rmSync(cwd, { recursive: true }));
   const cluster = {
     States: {},
-    Supported: true,
     Subpaths: false,
     Trees: [],
     FilledVolumes: [],
@@ -73,15 +72,20 @@ test("a teammate's checkout changes no spec", () => {
   expect(deploy('rmdir data').request).toEqual(first.request);
 });
 
-test('an unchanged project keeps the specs that an older cluster got', () => {
-  const deploy = project({ app: ['./src:/app', './data:/data'], web: ['./src/static:/s:ro'] });
-  const first = deploy(
-    'mkdir -p data src/static; touch src/static/a; chmod 744 src/static/a; chown -R 1000 .',
-    { Supported: false },
+test('an unchanged project keeps the file trees that 0.3.0 has stored', () => {
+  const deploy = project(
+    { app: ['./src:/app', './data:/data'], web: ['./src/static:/s:ro'] },
+    { './data': 'data', './src': 'config' },
   );
-  const Trees = first.paths.flatMap(({ tree }) => tree?.hash ?? []);
-  for (const next of [deploy('true', { Trees }), deploy('true', { Trees })]) {
-    expect(next.request).toEqual(first.request);
+  const Trees = [
+    'fdba1b550198686471290c278e98fc71f99858184726876a56e66a35b634823b',
+    '4312ba880b31745e3b3b518d0a4c021f09b1d2e19c5fc9daec8af2cd8f779f41',
+  ];
+  const setup =
+    'mkdir -p data src/static; touch src/static/a; chmod 744 src/static/a; chown -R 1000 .';
+  for (const next of [deploy(`umask 022; ${setup}`, { Trees }), deploy('true', { Trees })]) {
+    expect(next.paths.flatMap(({ tree }) => tree?.hash ?? [])).toEqual(Trees);
+    expect(next.owners).toBeUndefined();
     expect(next.notes).toContain('./src/static is kept apart from ./src');
   }
 });

@@ -249,7 +249,7 @@ test("a Mac's private files are usable in their containers, and a teammate on Li
       { model, directory, isRelativeSource: () => false },
       { ...projectDisk, status, isMac: uid === 501 },
       {},
-      { Supported: true, States, Trees: [], Others: [], FilledVolumes: [] },
+      { States, Trees: [], Others: [], FilledVolumes: [] },
     );
     const files = paths
       .flatMap(({ tree }) => (tree ? decodeTree(tree.archive) : []))

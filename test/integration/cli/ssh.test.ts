@@ -116,30 +116,26 @@ test('ssh:// reaches the daemon, and says when it does not run', async () => {
   });
 });
 
-test.each(['this release', 'a release without dial-stdio'])(
-  'a raw stream to %s is half-closed, and loses no byte',
-  async (release) => {
-    if (release !== 'this release') await program('shoal', 'exit 2');
-    const path = `${daemon.folder}/raw.sock`;
-    await using server = createServer().on('upgrade', (_, socket) => {
-      socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n');
-      const chunks: Buffer[] = [];
-      socket.on('data', (chunk: Buffer) => chunks.push(chunk));
-      socket.on('end', () => socket.end(Buffer.concat(chunks)));
-    });
-    await once(server.listen(path), 'listening');
-    using logins = new SshLogins(SHOAL_SSH);
-    using api = new ApiClient(sshTransport(`ssh://web${path}`, logins));
-    const sent = randomBytes(4_000_000);
-    const output = await api.attach(
-      { method: 'POST', path: '/raw' },
-      ReadableStream.from([sent]),
-      signal,
-    );
-    const digest = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
-    expect(digest(await buffer(output))).toBe(digest(sent));
-  },
-);
+test('a raw stream is half-closed, and loses no byte', async () => {
+  const path = `${daemon.folder}/raw.sock`;
+  await using server = createServer((_, ping) => ping.end('OK')).on('upgrade', (_, socket) => {
+    socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n');
+    const chunks: Buffer[] = [];
+    socket.on('data', (chunk: Buffer) => chunks.push(chunk));
+    socket.on('end', () => socket.end(Buffer.concat(chunks)));
+  });
+  await once(server.listen(path), 'listening');
+  using logins = new SshLogins(SHOAL_SSH);
+  using api = new ApiClient(sshTransport(`ssh://web${path}`, logins));
+  const sent = randomBytes(4_000_000);
+  const output = await api.attach(
+    { method: 'POST', path: '/raw' },
+    ReadableStream.from([sent]),
+    signal,
+  );
+  const digest = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
+  expect(digest(await buffer(output))).toBe(digest(sent));
+});
 
 test('every request of a connection has the name of the user who logged in', async () => {
   await program('shoal', `SUDO_USER=alice exec ${launcher} "$@"`);

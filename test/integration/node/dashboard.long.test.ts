@@ -345,7 +345,7 @@ test("a stack's page follows its releases, and rolls back a running and a finish
 
 test("a stack's images are checked, and an update sends back what its plan has shown", async () => {
   const reopen = () => follow(page, 'Stacks', 'blog');
-  // An older daemon lacks the route.
+  // The stack has just been removed.
   await page.route('**/outdated', (route) => route.fulfill({ status: 404, json: {} }));
   await Promise.all([page.waitForResponse('**/outdated'), reopen()]);
   await expectAccessibleAndFitting();

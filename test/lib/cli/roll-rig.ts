@@ -16,8 +16,6 @@ export class RollRig {
   /** The version that the command installs. */
   release = '0.8.0';
   swarm = { Labels: {}, Dispatcher: { HeartbeatPeriod: 5e9 } };
-  /** Undefined for managers before 0.4.0. */
-  conditions = undefined;
   /** The answer of `GET /shoal/volumes`, and the tasks of a job. */
   volumes = () => [];
   jobTasks = () => [];
@@ -225,10 +223,6 @@ export class RollRig {
     }
     if (node !== undefined) return this.#json(node);
     if (query?.services !== undefined) this.#note(`rebalance ${query.services}`);
-    if (path === '/shoal/conditions') {
-      if (this.conditions === undefined) throw new DaemonError(404, 'page not found');
-      return this.conditions;
-    }
     const service = (ID, Replicas, RunningTasks) => ({
       ID,
       Spec: { Name: ID, Mode: { Replicated: { Replicas } } },
@@ -237,12 +231,16 @@ export class RollRig {
     return {
       '/nodes': this.nodes.map((one) => this.#json(one)),
       '/services': [
-        service('web', 3, this.isWebBroken ? 2 : 3),
+        service('web', 3, 3),
         service('db', 1, 1),
         { ID: 'dump', Spec: { Name: 'dump', Mode: { ReplicatedJob: {} } } },
       ],
       '/tasks': [{ ServiceID: 'web' }, { ServiceID: 'db' }, ...this.jobTasks()],
       '/shoal/addresses': this.addresses?.() ?? [],
+      '/shoal/conditions': [
+        { ID: 'web', Name: 'web', Wanted: 3, Working: this.isWebBroken ? 2 : 3 },
+        { ID: 'db', Name: 'db', Wanted: 1, Working: 1 },
+      ],
       '/shoal/problems': this.problems ?? [],
       '/shoal/routes': this.routes ?? [],
       '/shoal/volumes': this.volumes(),

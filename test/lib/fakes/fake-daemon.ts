@@ -3,6 +3,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { floorRelease } from '../../../common/pure/feature-levels.ts';
+import { errorCodeHeader } from '../../../proto/http/error-codes.ts';
+
 /** An HTTP request that the fake daemon received. */
 export interface SeenRequest {
   readonly method: string;
@@ -19,6 +22,8 @@ export interface SeenRequest {
  */
 export interface FakeAnswer {
   readonly status?: number;
+  /** The code of an error. */
+  readonly code?: string;
   readonly json?: unknown;
   readonly text?: string;
   /** Chunks of the response body, which are written one after the other. */
@@ -32,13 +37,31 @@ export interface FakeAnswer {
 
 type Answerer = FakeAnswer | ((request: SeenRequest) => FakeAnswer);
 
+/** What an empty cluster answers to the requests that many commands make on the side. */
+const usualAnswers: readonly (readonly [route: RegExp, json: unknown])[] = [
+  [/^GET \/shoal\/cluster$/, { ID: '', Name: '' }],
+  [
+    /^GET \/shoal\/(?:conditions|node-versions|risks|volumes|volumes\/problems|nodes\/\w+\/volumes)$/,
+    [],
+  ],
+  [/^GET \/shoal\/stacks\/[^/]+\/variables$/, { Variables: [], Values: {} }],
+  [
+    /^GET \/shoal\/stacks\/[^/]+\/paths$/,
+    { States: {}, Subpaths: true, Trees: [], FilledVolumes: [], Others: [] },
+  ],
+  [/^POST \/shoal\/stacks\/[^/]+\/builds\/platform$/, { Platform: '', Others: [] }],
+  [/^POST \/shoal\/stacks\/[^/]+\/builds\/(?:find|record)$/, {}],
+];
+
 /**
  * A fake API daemon on its own unix socket. It sends scripted responses and records the requests.
- * Routes are keyed like `GET /services/web`; all others return 404.
+ * Routes are keyed like `GET /services/web`; all others return `usualAnswers`, or else 404.
  */
 export class FakeDaemon implements AsyncDisposable {
   readonly folder: string;
   readonly requests: SeenRequest[] = [];
+  /** The version in the `Server` header of each response. */
+  version: string = floorRelease;
   readonly #routes = new Map<string, Answerer>();
   readonly #server: Server;
 
@@ -86,8 +109,11 @@ export class FakeDaemon implements AsyncDisposable {
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const seen = await readRequest(request);
-    this.requests.push(seen);
-    const route = this.#routes.get(`${seen.method} ${seen.path}`);
+    const key = `${seen.method} ${seen.path}`;
+    const usual = usualAnswers.find(([pattern]) => pattern.test(key));
+    const route = this.#routes.get(key) ?? (usual && { json: usual[1] });
+    // The client pings before its first write, and only a test that scripts the ping sees it.
+    if (route !== undefined || seen.path !== '/_ping') this.requests.push(seen);
     const answer = typeof route === 'function' ? route(seen) : route;
     if (answer?.hangUp === true) {
       request.socket.destroy();
@@ -95,7 +121,11 @@ export class FakeDaemon implements AsyncDisposable {
     }
     if (answer?.silent === true) return;
     const { status, json, text } = answer ?? { status: 404, json: { message: 'page not found' } };
-    response.writeHead(status ?? 200, { 'Content-Type': 'application/json' });
+    response.writeHead(status ?? 200, {
+      'Content-Type': 'application/json',
+      Server: `Docker/${this.version} (linux)`,
+      ...(answer?.code && { [errorCodeHeader]: answer.code }),
+    });
     for (const piece of answer?.pieces ?? []) {
       await new Promise<void>((resolve) => {
         response.write(piece, () => {

@@ -1,9 +1,8 @@
 import { once } from 'node:events';
-import { buffer } from 'node:stream/consumers';
 
 import { invariant } from '../../../../common/pure/invariant.ts';
 import { ApiClient } from '../../../platform/api-client.ts';
-import { CliError, type CommandContext, DaemonError } from '../../context.ts';
+import type { CommandContext } from '../../context.ts';
 import { parseCount } from '../../service/spec/quantities.ts';
 import { callRoute } from '../../shoal-api.ts';
 import { desktopOf, openBrowser } from './browser.ts';
@@ -24,7 +23,8 @@ export async function runDashboard(
   const { api } = context;
   invariant(api instanceof ApiClient, 'the dashboard is relayed over a transport');
   const port = parseCount('--port', flags.port ?? '0', 65_535);
-  await checkDaemon(context, signal);
+  // An unreachable daemon or a bad token fails here, and not in the browser.
+  await callRoute(context, 'GET /shoal/whoami', {}, signal);
   const desktop = desktopOf();
   const checksOwner = desktop === 'linux' && (await showsOwners());
   using relay = new DashboardRelay({
@@ -38,16 +38,4 @@ export async function runDashboard(
   if (flags.open !== false && (desktop !== 'linux' || checksOwner))
     openBrowser(desktop, relay.link);
   if (!signal.aborted) await once(signal, 'abort');
-}
-
-async function checkDaemon(context: CommandContext, signal: AbortSignal): Promise<void> {
-  try {
-    await callRoute(context, 'GET /shoal/whoami', {}, signal);
-    await buffer(await context.api.stream({ method: 'GET', path: '/ui/' }, signal));
-  } catch (error) {
-    if (!(error instanceof DaemonError) || error.status !== 404) throw error;
-    throw new CliError(
-      'the daemon runs an older release of Shoal, which serves the dashboard only on its remote API: upgrade it',
-    );
-  }
 }

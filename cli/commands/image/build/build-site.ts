@@ -28,7 +28,7 @@ export async function withPlatforms(
       family.flatMap(({ users }) => users),
       signal,
     );
-    return chosen?.Platform
+    return chosen.Platform
       ? chosen
       : { Platform: await platformOf(context.api, signal), Others: [] };
   };

@@ -176,7 +176,7 @@ async function load(
   const upload = metered(archive, async ({ bytes: Bytes, inodes: Inodes }) => {
     const body = { ID: '', Phase: 'load', Bytes, Inodes } as const;
     const request = routeRequest('POST /shoal/builds/room', { body });
-    // An older daemon frees nothing.
+    // The load may fit although the daemon cannot free the space.
     await Promise.allSettled([api.call({ ...request, isSlow: true }, signal)]);
   });
   const request = { path: '/images/load', query: { quiet: '1' }, upload, isSlow: true };

@@ -17,7 +17,6 @@ import { routeRequest } from '../../shoal-api.ts';
 import { DeltaMaker, minDeltaBytes } from './delta-maker.ts';
 import type { DockerHost } from './host.ts';
 import type { ImageExports, OwnImage } from './image-exports.ts';
-import { unlessOlder } from './stack-builds.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
 
@@ -55,8 +54,8 @@ export class LayerSender implements AsyncDisposable {
   readonly #uploads = new Lanes(parallelUploads);
   /** The uploads that have sent a layer or are about to. They never reject. */
   readonly #claims = new Map<string, Promise<unknown>>();
-  /** By the image's id. False if the manager takes layers only with their push. */
-  readonly #staged = new Map<string, Promise<boolean>>();
+  /** By the image's id. */
+  readonly #staged = new Map<string, Promise<void>>();
   #files: ReturnType<DockerHost['openLayerFiles']> | undefined;
 
   constructor(parts: LayerSenderParts) {
@@ -64,7 +63,7 @@ export class LayerSender implements AsyncDisposable {
   }
 
   /** Begins to send an image's layers, and moves no tag. After a failure, `push` begins again. */
-  stage(upload: Upload, signal: AbortSignal): Promise<boolean> {
+  stage(upload: Upload, signal: AbortSignal): Promise<void> {
     const { id } = upload.image;
     const staged = this.#staged.get(id) ?? this.#stage(upload, 1, signal);
     this.#staged.set(id, staged);
@@ -83,13 +82,8 @@ export class LayerSender implements AsyncDisposable {
     for (let attempt = 1; attempt <= maxAttempts; attempt += 1) {
       try {
         if (attempt > 1) this.#staged.set(upload.image.id, this.#stage(upload, attempt, signal));
-        if (await this.stage(upload, signal))
-          return await this.#commit(upload, nothingMissing, signal);
-        const inTurn = async (): Promise<Chunks | undefined> => {
-          const need = await this.#find(queryOf(upload), signal);
-          return need && (await this.#commit(upload, need, signal));
-        };
-        return await this.#uploads.run('', inTurn, signal);
+        await this.stage(upload, signal);
+        return await this.#commit(upload, signal);
       } catch (error) {
         const status = error instanceof DaemonError ? error.status : 0;
         if (status === 409) continue;
@@ -118,7 +112,7 @@ export class LayerSender implements AsyncDisposable {
   }
 
   /** Only the first attempt leaves layers to the uploads of other images. */
-  async #stage(upload: Upload, attempt: number, signal: AbortSignal): Promise<boolean> {
+  async #stage(upload: Upload, attempt: number, signal: AbortSignal): Promise<void> {
     const [{ progress, image }, isFirst] = [upload, attempt === 1];
     using expected = this.#parts.exports.expect();
     using _ = { [Symbol.dispose]: () => (progress.activity = '') };
@@ -128,7 +122,6 @@ export class LayerSender implements AsyncDisposable {
       () => this.#find(queryOf(upload), signal),
       signal,
     );
-    if (need?.CanStage !== true) return false;
     const others = isFirst ? need.Missing.flatMap((layer) => this.#claims.get(layer) ?? []) : [];
     const Missing = need.Missing.filter((layer) => !isFirst || !this.#claims.has(layer));
     const sent = this.#send(
@@ -144,7 +137,6 @@ export class LayerSender implements AsyncDisposable {
     await sent;
     progress.activity = '';
     await awaitSignal(Promise.all(others), signal);
-    return true;
   }
 
   async #send(
@@ -186,17 +178,17 @@ export class LayerSender implements AsyncDisposable {
     await this.#uploads.run(upload.image.id, send, signal);
   }
 
-  async #commit(upload: Upload, need: LayerNeed, signal: AbortSignal): Promise<Chunks> {
-    const source = await this.#export(upload, need.Missing, () => {}, signal);
+  async #commit(upload: Upload, signal: AbortSignal): Promise<Chunks> {
+    const source = await this.#export(upload, [], () => {}, signal);
     return await this.#parts.api.stream(
-      this.#request('POST /shoal/images/layers', upload, source, need),
+      this.#request('POST /shoal/images/layers', upload, source, nothingMissing),
       signal,
     );
   }
 
-  async #find(body: LayerQuery, signal: AbortSignal): Promise<MissingLayers | undefined> {
+  async #find(body: LayerQuery, signal: AbortSignal): Promise<MissingLayers> {
     const find = { ...routeRequest('POST /shoal/images/layers/find', { body }), isSlow: true };
-    return (await unlessOlder(this.#parts.api.call(find, signal))) as MissingLayers | undefined;
+    return (await this.#parts.api.call(find, signal)) as MissingLayers;
   }
 
   /** @param isSlow is called once the export turns out to take time */

@@ -26,7 +26,7 @@ export async function isSameEngine(
   return first !== undefined && first === second;
 }
 
-/** Waits until the node has freed disk space, which it holds until `signal` aborts. Returns false if it cannot, as an older daemon. */
+/** Waits until the node has freed disk space, which it holds until `signal` aborts. Returns false if it cannot. */
 export async function holdRoom(
   api: DaemonApi,
   body: BuildRoomRequest,

@@ -9,7 +9,6 @@ export interface Decision {
   readonly inputs: BuildInputs;
   /** The id of the cluster's image for each of the recipe's tags. Undefined if it must be built. */
   readonly ids?: readonly string[] | undefined;
-  readonly storesKeys: boolean;
   /** The tags whose newest image no node has confirmed. */
   readonly lost: readonly string[];
 }
@@ -31,29 +30,21 @@ export async function decideBuilds(
     const found: Awaited<ReturnType<StackBuilds['find']>>[] = [];
     for (const Tag of recipe.tags) found.push(await builds.find({ Tag, Keys }, signal));
     const ids = found.map(({ ID = '' }) => ID);
-    const storesKeys = found.every(({ StoresKeys }) => StoresKeys);
     const lost = recipe.tags.filter((_, index) => found[index]?.NewestLost);
-    decisions.set(recipe, {
-      recipe,
-      lost,
-      inputs,
-      storesKeys,
-      ids: ids.includes('') ? undefined : ids,
-    });
+    decisions.set(recipe, { recipe, lost, inputs, ids: ids.includes('') ? undefined : ids });
   }
   return [...decisions.values()];
 }
 
 /** Says which builds are skipped, and why others never are. `force` is the flag that builds all. */
 export function decisionLines(decisions: readonly Decision[], force: string): readonly string[] {
-  const lines = decisions.flatMap(({ recipe, inputs, ids, storesKeys }) => {
+  const lines = decisions.flatMap(({ recipe, inputs, ids }) => {
     const { service, secrets, isAlwaysBuilt } = recipe;
     const except = secrets.length > 0 ? ', not counting the values of secrets' : '';
     if (ids !== undefined)
       return `skipping the build of ${service}: the cluster has an image from the same inputs${except} (${force} forces it)`;
     const why = isAlwaysBuilt ? 'it has pull_policy: build' : inputs.unknown;
-    if (why === undefined && storesKeys) return [];
-    return `cannot skip the build of ${service}: ${storesKeys ? why : 'a manager runs an older version of Shoal'}`;
+    return why === undefined ? [] : `cannot skip the build of ${service}: ${why}`;
   });
   return lines.map((line) => printable(line));
 }

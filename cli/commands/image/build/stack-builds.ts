@@ -6,7 +6,7 @@ import type {
   FoundBuild,
 } from '../../../../proto/http/builds.ts';
 import type { ListedImage } from '../../../../proto/http/images.ts';
-import { type CommandContext, DaemonError } from '../../context.ts';
+import type { CommandContext } from '../../context.ts';
 import { callRoute } from '../../shoal-api.ts';
 
 /** How the caller pushes: through the manager's engine, as a stack token, or not at all. */
@@ -32,21 +32,19 @@ export class StackBuilds {
     return this.#access;
   }
 
-  /** Undefined from an older daemon. */
-  platform(
-    Services: readonly BuildUser[],
-    signal: AbortSignal,
-  ): Promise<BuildPlatform | undefined> {
+  async platform(Services: readonly BuildUser[], signal: AbortSignal): Promise<BuildPlatform> {
     const input = { name: this.#name, body: { Services } };
-    return unlessOlder(
-      callRoute(this.#context, 'POST /shoal/stacks/:name/builds/platform', input, signal),
+    return await callRoute(
+      this.#context,
+      'POST /shoal/stacks/:name/builds/platform',
+      input,
+      signal,
     );
   }
 
   async find(body: BuildQuery, signal: AbortSignal): Promise<FoundBuild> {
     const input = { name: this.#name, body };
-    const found = callRoute(this.#context, 'POST /shoal/stacks/:name/builds/find', input, signal);
-    return (await unlessOlder(found)) ?? { StoresKeys: false };
+    return await callRoute(this.#context, 'POST /shoal/stacks/:name/builds/find', input, signal);
   }
 
   async record(body: BuildRecord, signal: AbortSignal): Promise<void> {
@@ -59,15 +57,5 @@ export class StackBuilds {
     const query = { stack: this.#name };
     const all = await callRoute(this.#context, 'GET /shoal/images', { query }, signal);
     return new Map(all.filter((one) => one.Own ?? one.Current).map((one) => [one.Tag, one]));
-  }
-}
-
-/** An older daemon refuses an operator a route that it does not know. A true refusal comes again with the plan. */
-export async function unlessOlder<Result>(call: Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await call;
-  } catch (error) {
-    if (error instanceof DaemonError && [403, 404, 501].includes(error.status)) return undefined;
-    throw error;
   }
 }

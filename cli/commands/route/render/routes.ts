@@ -46,7 +46,7 @@ export function renderRoute(route: RouteDetails): string {
 function routeFacts(route: RouteSummary): (readonly [name: string, value: string])[] {
   return [
     ['Route', route.Name ?? ''],
-    ...(route.URLs ?? []).map((url) => ['URL', url] as const),
+    ...route.URLs.map((url) => ['URL', url] as const),
     ['Strip path', route.StripPath ? 'yes' : 'no'],
     ['Task port', `${route.Port} (${route.Protocol})`],
     ['Sticky', route.Sticky],
@@ -80,7 +80,7 @@ export function renderRouteSettings(settings: RouteConfig): string {
     ['HTTP port', String(settings.HTTPPort)],
     ['HTTPS port', String(settings.HTTPSPort)],
     ['Trusted proxies', settings.TrustedProxies.join(', ') || 'none'],
-    ['PROXY protocol', settings.ProxyProtocolFrom?.join(', ') ?? ''],
+    ['PROXY protocol', settings.ProxyProtocolFrom.join(', ')],
     [
       'Per client',
       settings.ClientConnections

@@ -1,6 +1,5 @@
 import { groupBySlot, type SlotView } from './slots.ts';
 import type { ServiceView, TaskView } from '../../../render/views.ts';
-import { blamedTaskIn, updateMessageCode } from '../../../../common/pure/older-texts.ts';
 import type { ServiceCondition, UpdateNews } from '../../../../proto/http/conditions.ts';
 
 /** How long tasks must stay up before a service counts as converged, unless its spec says otherwise. Docker's default. */
@@ -106,7 +105,7 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
   const abandoned = isUpdating(seen.service) ? undefined : findAbandoned(slots, wanted);
   const givenUpSinceMs =
     abandoned === undefined ? undefined : (before.givenUpSinceMs ?? seen.nowMs);
-  const update = updateOf(seen);
+  const update = seen.condition?.Update;
   const news = trafficNews(before, update);
   const progress: Progress = {
     overall,
@@ -205,12 +204,6 @@ function newTaskLines(
 function trafficNews({ hasSeenUpdate }: Progress, update: UpdateNews | undefined): string {
   const { Code, Message = '' } = update ?? {};
   return Code === 'traffic' || (Code === 'verdict' && hasSeenUpdate === true) ? Message : '';
-}
-
-function updateOf({ condition, service }: Observation): UpdateNews | undefined {
-  if (condition !== undefined) return condition.Update;
-  const Message = service.updateMessage;
-  return { Message, Code: updateMessageCode(Message), FailedTaskID: blamedTaskIn(Message) };
 }
 
 interface Rollback {

@@ -9,7 +9,7 @@ import { printable } from '../../../render/text.ts';
 import { type ByteSink, CliError, type CommandContext, usageError } from '../../context.ts';
 import { adviseOnOutage } from '../../outage.ts';
 import { routeRequest } from '../../shoal-api.ts';
-import { type ArchiveArgs, explainOldDaemon } from './import.ts';
+import type { ArchiveArgs } from './import.ts';
 import { TransferProgress } from './progress.ts';
 import { shortSnapshot } from '../render/volume-backups.ts';
 import { unsavedAdvice } from '../../../../common/pure/data-advice.ts';
@@ -44,7 +44,6 @@ async function* download(
   const request = routeRequest('POST /shoal/volumes/export', { query });
   const response = await context.api
     .stream({ ...request, isSlow: true }, signal)
-    .catch(explainOldDaemon)
     .catch(adviseOnOutage('Nothing was exported: run the command again.'));
   const frames = response[Symbol.asyncIterator]();
   const read = async (): Promise<Uint8Array | undefined> =>
@@ -57,13 +56,8 @@ async function* download(
     const { Size = 0, Snapshot, Unsaved } = await note();
     if (Unsaved) context.err(`WARNING: ${printable(unsavedAdvice(name, Unsaved))}\n`);
     if (Snapshot !== undefined) context.err(`Reading snapshot ${shortSnapshot(Snapshot)}.\n`);
-    // An older manager ignores the parameters, and sends the current data.
-    if (Snapshot === undefined && (snapshot ?? path) !== undefined)
-      verdict = { Error: 'this manager cannot read snapshots: upgrade it' };
-    else {
-      yield* progress.count(`${name}: downloading`, Size, piecesOf(channel.beginPass()));
-      verdict = await note();
-    }
+    yield* progress.count(`${name}: downloading`, Size, piecesOf(channel.beginPass()));
+    verdict = await note();
   } catch (error) {
     if (!isShoalError(error) && !(error instanceof CliError)) throw error;
     verdict = {

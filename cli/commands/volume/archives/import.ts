@@ -4,7 +4,7 @@ import { TaskGroup } from '../../../../common/run/task-group.ts';
 import type { ImportQuery, VolumeImport } from '../../../../proto/http/volume-archives.ts';
 import { printable } from '../../../render/text.ts';
 import { undoHint } from '../render/volumes.ts';
-import { type CommandContext, ifRouteUnknown, usageError } from '../../context.ts';
+import { type CommandContext, usageError } from '../../context.ts';
 import { followVolumeOperation } from '../follow-volume.ts';
 import { adviseOnOutage } from '../../outage.ts';
 import { routeRequest } from '../../shoal-api.ts';
@@ -88,11 +88,6 @@ export async function importVolume(
   return `${printable(`Imported ${humanBytes(progress.bytes)} into volume ${name} on ${Node}`)}.\n`;
 }
 
-/** Rethrows an error, and explains that of a daemon which lacks the route. */
-export const explainOldDaemon: (error: unknown) => never = ifRouteUnknown(
-  'this manager cannot import or export volumes: upgrade it to 0.4.0 or later',
-);
-
 async function send(
   { api }: CommandContext,
   query: ImportQuery,
@@ -101,5 +96,5 @@ async function send(
 ): Promise<VolumeImport> {
   const request = routeRequest('POST /shoal/volumes/import', { query, body: new Uint8Array() });
   const streamed = { ...request, body: undefined, upload, isSlow: upload !== undefined };
-  return (await api.call(streamed, signal).catch(explainOldDaemon)) as VolumeImport;
+  return (await api.call(streamed, signal)) as VolumeImport;
 }

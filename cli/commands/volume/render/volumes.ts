@@ -149,7 +149,7 @@ function standbyFacts(
   const failover = agoText(FailedOverAt, nowMs);
   const compared = standbyCheckText(
     volume.Standby,
-    agoText(volume.Standby.Check?.VerifiedAt, nowMs),
+    agoText(volume.Standby.Check.VerifiedAt, nowMs),
   );
   const used = UsedPercent === undefined ? '' : `, ${UsedPercent}% used`;
   return [

@@ -222,9 +222,3 @@ test('an export that is inconsistent or cut replaces nothing and leaves nothing 
   expect(await exportTo('v.tar', { overwrite: true, live: true })).toContain('not consistent');
   expect(sh('tar -tf v.tar | sort')).toBe('./\n./a\n./b\n');
 });
-
-test('the current data of an older manager does not pass for a snapshot', async () => {
-  sh('mkdir -p volumes/v/_data');
-  await expect(exportTo('out', { snapshot: 'latest' })).rejects.toThrow('cannot read snapshots');
-  expect(sh('ls')).toBe('in\nvolumes\n');
-});

@@ -23,10 +23,7 @@ const layerBytes = appLayer(1).length;
 const pathOf = (content) => `blobs/sha256/${sha256(Buffer.from(content)).slice(7)}`;
 
 /** A fresh client, whose engine can export only whole images. */
-function client(
-  manager,
-  { rights = admin, earlier = old, isOlder = false, before = async () => {} } = {},
-) {
+function client(manager, { rights = admin, earlier = old, before = async () => {} } = {}) {
   const [saves, paths, images] = [[], [], new Map()];
   const engine = {
     stream: async ({ query: { names } }) => {
@@ -49,10 +46,7 @@ function client(
   };
   const known = { ...rights, Earlier: earlier?.name };
   const routes = {
-    find: async ({ body }) => ({
-      ...(await manager.need({ layers: body.Layers }, known)),
-      CanStage: !isOlder,
-    }),
+    find: ({ body }) => manager.need({ layers: body.Layers }, known),
     index: ({ body: { Layers, Wanted } }) => ask(manager, { ...known, Layers, Wanted }, signal),
     stage: ({ query, upload }) => manager.send(query, { ...rights, IsStaged: true }, upload),
     layers: async ({ query, upload }) => (await manager.send(query, rights, upload), []),
@@ -157,12 +151,6 @@ describe('a rebuilt layer costs what changed in it', () => {
 });
 
 describe('a layer travels whole', () => {
-  test('to an older manager', async () => {
-    const sender = client(await holderOfOld(), { isOlder: true });
-    expect(await sender.push(edited)).toBeGreaterThan(layerBytes);
-    expect(new Set(sender.paths)).toEqual(new Set(['find', 'layers']));
-  });
-
   test('if the stored base is damaged', async () => {
     const n1 = await holderOfOld();
     await damage(n1, ({ bytes }) => bytes === layerBytes);

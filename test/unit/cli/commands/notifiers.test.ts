@@ -79,12 +79,6 @@ test('notify update needs a change', async () => {
   expect((await callsOf(runNotifyUpdate, {})).error).toContain('what to change');
 });
 
-test('notify add removes a notifier whose limits an older daemon has ignored', async () => {
-  const { calls, error } = await callsOf(runNotifyAdd, { type: 'json', stack: ['shop'] });
-  expect(calls.map(({ method }) => method)).toEqual(['POST', 'DELETE']);
-  expect(error).toContain('need Shoal 0.7.0');
-});
-
 test.each([
   [{}, /QUEUED +ERROR\n/],
   [{ Stacks: ['shop'] }, /QUEUED +EVENTS +STACKS +ERROR\n.* all +shop/],

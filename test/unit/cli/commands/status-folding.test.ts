@@ -29,6 +29,8 @@ async function status(given = {}): Promise<string> {
     '/nodes': [],
     '/tasks': [],
     '/services': services,
+    '/shoal/risks': [],
+    '/shoal/volumes/problems': [],
     '/shoal/problems': given.problems ?? [],
     '/shoal/conditions': services.map(({ ID }, at) => ({ ID, State: at === 0 ? state : 'ready' })),
     '/shoal/stacks': [{ Name: 'shop', Release: { State: release } }],
@@ -94,7 +96,6 @@ test.each([
   { others: 18 },
   { lacks: '/shoal/conditions' },
   { lacks: '/shoal/stacks' },
-  { lacks: '/shoal/problems' },
 ])('nothing is folded with %j', async (given) => {
   const text = await status(given);
   expect(text).toContain('app0_web');

@@ -8,13 +8,13 @@ import { chunkIdsOf, manyFiles, treeOf } from '../../../lib/trees.ts';
 
 const [other, base, tree] = [{ a: '1' }, manyFiles(300), manyFiles(301)].map((one) => treeOf(one));
 
-async function uploaded({ isOld }): Promise<Uint8Array[]> {
+async function uploaded({ isLost }): Promise<Uint8Array[]> {
   const bodies = [];
   const call = async ({ path, body }) => {
     if (path.endsWith('/missing')) return body;
     if (path.endsWith('/paths')) return { Trees: [other.hash, base.hash] };
     if (path.endsWith('/upload')) return bodies.push(body);
-    if (isOld) throw new DaemonError(404, 'page not found');
+    if (isLost) throw new DaemonError(404, 'no such tree');
     return chunkIdsOf([other, base].find(({ hash }) => path.includes(hash)).archive);
   };
   await uploadTrees({ api: { call } }, { stack: 'shop', paths: [{ tree }], disk }, () => undefined);
@@ -22,12 +22,12 @@ async function uploaded({ isOld }): Promise<Uint8Array[]> {
 }
 
 test('an edited tree is sent as a patch to the most similar deployed one', async () => {
-  const [patch, ...more] = await uploaded({ isOld: false });
+  const [patch, ...more] = await uploaded({ isLost: false });
   expect([baseOfPatch(patch), more.length]).toEqual([base.hash, 0]);
   expect(patch.length).toBeLessThan(200_000);
   expect(Buffer.concat(applyPatch([base.archive], patch)).equals(tree.archive)).toBe(true);
 });
 
-test('an older manager gets the whole archive', async () => {
-  expect((await uploaded({ isOld: true })).map((one) => disk.sha256(one))).toEqual([tree.hash]);
+test('a manager that has lost the deployed trees gets the whole archive', async () => {
+  expect((await uploaded({ isLost: true })).map((one) => disk.sha256(one))).toEqual([tree.hash]);
 });

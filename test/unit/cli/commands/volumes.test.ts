@@ -291,6 +291,7 @@ test('status --check fails while maintenance takes a service down', async () => 
     '/nodes': [[]],
     '/services': [[]],
     '/tasks': [[]],
+    '/shoal/volumes/problems': [[]],
     '/shoal/problems': [[{ ...down, Maintenance: true }]],
   });
   expect(error).toBe('maintenance is in progress');
@@ -302,6 +303,7 @@ test('status does not count the task of a node without its engine', async () => 
     '/info': [infoJson()],
     '/nodes': [[{ ID: 'n1', Status: { State: 'down' } }]],
     '/services': [[{ ID: 's1', Spec: { Name: 'web' }, ServiceStatus }]],
+    '/shoal/volumes/problems': [[]],
     '/shoal/conditions': [[{ ID: 's1', Working: 0 }]],
   });
   expect(out).toMatch(/web +replicated +0\/1/);
@@ -394,10 +396,5 @@ describe('node drain', () => {
       'n1: 1 volume\n  pg (db) moves\nKeep the node on until "shoal node drain --wait n1" has ended.\n',
       { zone: 'eu' },
     ]);
-  });
-
-  test('an older daemon is not drained with --keep-volumes', async () => {
-    const { error, posts } = await drain({ keepVolumes: true }, {});
-    expect([error, posts]).toEqual([expect.stringContaining('newer release'), []]);
   });
 });

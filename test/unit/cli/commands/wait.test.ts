@@ -11,7 +11,6 @@ import { waitForService, type WaitOptions } from '../../../../cli/commands/servi
 import { serviceJson, taskJson, type TaskFacts } from '../../../lib/cli/cli-objects.ts';
 
 interface Look {
-  /** Absent for a daemon before 0.4.0. */
   readonly condition?: object;
   readonly update?: string;
   readonly message?: string;
@@ -47,10 +46,8 @@ async function wait({ looks, options, hasTerminal, abortAt }: WaitCase): Promise
     const look = looks[Math.min(count, looks.length - 1)] ?? {};
     if (look.isDown === true) throw new DaemonError(503, 'starting');
     if (look.isGone === true) throw new DaemonError(404, 'service s1 not found');
-    if (request.path === '/shoal/conditions') {
-      if (look.condition === undefined) throw new DaemonError(404, 'page not found');
-      return Promise.resolve([look.condition]);
-    }
+    if (request.path === '/shoal/conditions')
+      return Promise.resolve(look.condition ? [look.condition] : []);
     if (request.path === '/tasks/b') return Promise.resolve(taskJson(failing[0] ?? { id: 'b' }));
     if (request.path.startsWith('/tasks/')) throw new DaemonError(404, 'no such task');
     if (request.path === '/tasks') return Promise.resolve((look.tasks ?? []).map(taskJson));
@@ -158,9 +155,10 @@ test.each([
   ['forgotten', ''],
 ])('what task %s died of is asked for if nobody saw it', async (taskId, cause) => {
   const message = `update paused due to failure or early termination of task ${taskId}`;
-  expect((await wait({ looks: [{ update: 'paused', message, tasks: running }] })).message).toBe(
-    `service update paused: ${message}${cause}`,
-  );
+  const condition = { Update: { Message: message, FailedTaskID: taskId } };
+  expect(
+    (await wait({ looks: [{ update: 'paused', message, condition, tasks: running }] })).message,
+  ).toBe(`service update paused: ${message}${cause}`);
 });
 
 test('with --json the verdict is one line on standard output', async () => {

@@ -7,8 +7,8 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { errorReply } from '../../../../node/httpapi/errors.ts';
 
 function refusal(code, swarmState = 'active') {
-  const { status, message } = errorReply(new ShoalError(code, code), { swarmState });
-  return new DaemonError(status, message);
+  const reply = errorReply(new ShoalError(code, code), { swarmState });
+  return new DaemonError(reply.status, reply.message, reply.code ?? code);
 }
 
 /** Waits for a change that takes ten minutes. A poll throws what `failureAt` returns. */

@@ -79,7 +79,7 @@ const described = keySections.flatMap(({ place, keys }) => keys.map((one) => ({ 
 
 test('every key that the loader knows is described once', () => {
   // `route` and `volumes` are short for a key below them, and `route.name` exists only in a list.
-  const known = new Set([...labelOfKey.keys(), ...Object.keys({ ...projectKeys, ...serviceKeys })]);
+  const known = new Set([...labelOfKey.keys(), ...projectKeys, ...serviceKeys]);
   expect([...described.map(({ key }) => key), 'route', 'volumes'].toSorted()).toEqual(
     [...known, 'route.name'].toSorted(),
   );
