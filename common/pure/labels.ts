@@ -1,5 +1,6 @@
 // Every `shoal.*` label that users set. The names are stored: never rename one. docs/reference/labels.md is generated from this file.
 import { type ErrorFields, ShoalError } from './errors.ts';
+import type { Feature } from './feature-levels.ts';
 
 export interface LabelDescription {
   readonly name: string;
@@ -15,11 +16,11 @@ export interface LabelDescription {
 }
 
 /** The labels of one feature. */
-interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks'> {
+interface LabelGroup extends Pick<LabelDescription, 'replacesTasks'> {
   /** The page that explains the labels, relative to docs/guides. */
   readonly page: string;
-  /** The key in `featureLevel` of the cluster level that the labels need. */
-  readonly feature: Feature;
+  /** Set if the last release would ignore the labels. The managers and the client then refuse them on its cluster. */
+  readonly feature?: Feature;
   /** What carries the labels; a service by default. */
   readonly on?: 'service or container' | 'container' | 'node' | 'cluster' | 'volume';
   /** True if the feature's parser checks the values. Otherwise admission checks the allowed words. */
@@ -30,7 +31,6 @@ interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks'> {
 const groups = {
   startOrder: {
     page: 'services.md#start-order',
-    feature: 'startOrder',
     labels: {
       dependsOn: {
         name: 'shoal.depends-on',
@@ -41,7 +41,6 @@ const groups = {
   },
   balancing: {
     page: 'networking.md#load-balancing',
-    feature: 'balancing',
     labels: {
       mode: { name: 'shoal.lb.mode', values: ['kernel', 'proxy'], default: 'kernel' },
       proxyProtocol: { name: 'shoal.lb.proxy-protocol', values: ['v1', 'v2'] },
@@ -50,7 +49,6 @@ const groups = {
   },
   cron: {
     page: 'jobs.md#cron',
-    feature: 'jobs',
     hasParser: true,
     labels: {
       schedule: {
@@ -67,7 +65,6 @@ const groups = {
   },
   routes: {
     page: 'http-routes.md',
-    feature: 'routes',
     hasParser: true,
     labels: {
       host: {
@@ -90,7 +87,6 @@ const groups = {
   },
   timeouts: {
     page: 'http-routes.md#slow-responses',
-    feature: 'routeTimeouts',
     hasParser: true,
     labels: {
       limit: { name: 'shoal.http.timeout', values: 'a duration from 1s to 1h', default: '120s' },
@@ -98,13 +94,11 @@ const groups = {
   },
   probes: {
     page: 'rollouts.md#a-site-without-visitors',
-    feature: 'routeProbes',
     hasParser: true,
     labels: { path: { name: 'shoal.http.probe', values: 'off, or a path such as /login' } },
   },
   scale: {
     page: 'autoscaling.md',
-    feature: 'autoscaling',
     hasParser: true,
     labels: {
       min: {
@@ -126,7 +120,6 @@ const groups = {
   },
   rollouts: {
     page: 'rollouts.md',
-    feature: 'trafficRollouts',
     hasParser: true,
     labels: {
       maxErrors: { name: 'shoal.update.max-errors', values: 'a share from 0% to 100%, or off' },
@@ -139,7 +132,6 @@ const groups = {
   },
   guards: {
     page: 'http-routes.md#passwords-and-rate-limits',
-    feature: 'routeGuards',
     hasParser: true,
     labels: {
       allow: { name: 'shoal.http.allow', values: 'a list of IP addresses or CIDR ranges' },
@@ -159,7 +151,6 @@ const groups = {
   },
   rules: {
     page: 'site-rules.md',
-    feature: 'routeRules',
     hasParser: true,
     labels: {
       requestHeaders: {
@@ -186,7 +177,6 @@ const groups = {
   },
   logins: {
     page: 'forward-auth.md',
-    feature: 'routeRules',
     hasParser: true,
     labels: {
       forwardAuth: {
@@ -210,7 +200,6 @@ const groups = {
   },
   moves: {
     page: 'nodes.md#draining-a-node',
-    feature: 'moves',
     labels: {
       drain: { name: 'shoal.drain', values: ['auto', 'stop-first'], default: 'auto' },
       rebalance: { name: 'shoal.rebalance', values: ['auto', 'manual'], default: 'manual' },
@@ -218,7 +207,6 @@ const groups = {
   },
   volumes: {
     page: 'volumes.md#policies',
-    feature: 'volumes',
     hasParser: true,
     labels: {
       policy: { name: 'shoal.volumes', values: ['exclusive', 'shared', 'per-node'] },
@@ -227,13 +215,11 @@ const groups = {
   },
   standbys: {
     page: 'standby.md',
-    feature: 'standbys',
     on: 'volume',
     labels: { size: { name: 'shoal.standby', values: 'a size from 64M to 1T, such as 20G' } },
   },
   imageVolumes: {
     page: 'deploy.md#what-a-container-keeps',
-    feature: 'slotIdentities',
     labels: {
       disposable: {
         name: 'shoal.volumes.disposable',
@@ -243,7 +229,6 @@ const groups = {
   },
   backups: {
     page: 'backup.md',
-    feature: 'volumes',
     hasParser: true,
     labels: {
       schedule: {
@@ -263,7 +248,6 @@ const groups = {
   },
   dumps: {
     page: 'backup.md#back-up-a-database-as-a-dump',
-    feature: 'dumpScopes',
     hasParser: true,
     labels: {
       paths: {
@@ -274,7 +258,6 @@ const groups = {
   },
   hostOptions: {
     page: 'services.md#devices-gpus-and-privileges',
-    feature: 'containerOptions',
     on: 'service or container',
     replacesTasks: 'yes',
     hasParser: true,
@@ -295,7 +278,6 @@ const groups = {
   },
   shares: {
     page: 'services.md#sidecars',
-    feature: 'sharedContainers',
     replacesTasks: 'yes',
     hasParser: true,
     labels: {
@@ -319,7 +301,6 @@ const groups = {
   },
   hooks: {
     page: 'services.md#run-a-command-after-the-start-or-before-the-stop',
-    feature: 'sharedContainers',
     replacesTasks: 'yes',
     hasParser: true,
     labels: {
@@ -337,7 +318,6 @@ const groups = {
   },
   compose: {
     page: '../reference/services.md#behave-like-a-compose-container',
-    feature: 'composeBehaviours',
     hasParser: true,
     labels: {
       portAddresses: {
@@ -366,12 +346,10 @@ const groups = {
   },
   placementGroups: {
     page: '../reference/services.md#opting-out',
-    feature: 'placementGroups',
     labels: { group: { name: 'shoal.placement.group', values: ['auto', 'none'], default: 'auto' } },
   },
   verbs: {
     page: 'compose.md#what-the-cluster-remembers',
-    feature: 'composeVerbs',
     labels: {
       stopped: { name: 'shoal.stopped', values: ['false', 'true'], default: 'false' },
       stopTimeout: { name: 'shoal.stop-timeout', values: 'seconds, from 0 to 999999' },
@@ -380,7 +358,6 @@ const groups = {
   },
   keptLogs: {
     page: 'logs.md#logs-of-removed-tasks',
-    feature: 'keptLogs',
     labels: {
       keep: { name: 'shoal.logs.keep', values: 'a duration from 1m to 90d, or off', default: '7d' },
       maxSize: { name: 'shoal.logs.max-size', values: 'a size from 1m to 10g', default: '100m' },
@@ -388,7 +365,6 @@ const groups = {
   },
   files: {
     page: 'deploy.md#files-and-data',
-    feature: 'fileTrees',
     on: 'service or container',
     replacesTasks: 'yes',
     hasParser: true,
@@ -401,7 +377,6 @@ const groups = {
   },
   owners: {
     page: '../reference/project-data.md#the-label',
-    feature: 'composeMounts',
     on: 'container',
     replacesTasks: 'yes',
     hasParser: true,
@@ -411,14 +386,12 @@ const groups = {
   },
   links: {
     page: '../reference/networking.md#links',
-    feature: 'declaredNames',
     on: 'container',
     replacesTasks: 'yes',
     labels: { links: { name: 'shoal.dns.links', values: 'NAME:ALIAS, separated by commas' } },
   },
   node: {
     page: 'volumes.md#move-it',
-    feature: 'volumes',
     on: 'node',
     labels: {
       keepVolumes: {
@@ -434,7 +407,6 @@ const groups = {
   },
   successors: {
     page: 'recovery.md#the-lost-nodes',
-    feature: 'clusterRestores',
     on: 'node',
     labels: {
       replaces: {
@@ -445,7 +417,6 @@ const groups = {
   },
   cluster: {
     page: 'security.md#after-expiry',
-    feature: 'certificateRotation',
     on: 'cluster',
     labels: {
       renewExpired: { name: 'shoal.ca.renew-expired', values: ['true', 'false'], default: 'true' },
@@ -453,7 +424,6 @@ const groups = {
   },
   disk: {
     page: 'disk-space.md',
-    feature: 'diskCare',
     on: 'node',
     labels: {
       threshold: {
@@ -465,13 +435,11 @@ const groups = {
   },
   api: {
     page: 'remote-api.md',
-    feature: 'clusterApi',
     on: 'cluster',
     labels: { api: { name: 'shoal.api', values: ['on', 'off'], default: 'off' } },
   },
   logs: {
     page: 'logs.md#log-rotation',
-    feature: 'diskCare',
     on: 'cluster',
     labels: {
       rotate: {
@@ -484,9 +452,8 @@ const groups = {
 } as const;
 
 type Groups = typeof groups;
-type Group = LabelGroup<Groups[keyof Groups]['feature']>;
 type Names<Key extends keyof Groups> = Readonly<Record<keyof Groups[Key]['labels'], string>>;
-export type KnownLabel = LabelDescription & Omit<Group, 'labels'>;
+export type KnownLabel = LabelDescription & Omit<LabelGroup, 'labels'>;
 
 export const dependsOnLabel: string = groups.startOrder.labels.dependsOn.name;
 export const BalancingLabel: Names<'balancing'> = namesOf('balancing');
@@ -524,7 +491,7 @@ export const diskThresholdLabel: string = groups.disk.labels.threshold.name;
 export const apiLabel: string = groups.api.labels.api.name;
 export const rotateLogsLabel: string = groups.logs.labels.rotate.name;
 
-export const knownLabels: readonly KnownLabel[] = Object.values<Group>(groups).flatMap(
+export const knownLabels: readonly KnownLabel[] = Object.values<LabelGroup>(groups).flatMap(
   ({ labels, ...group }) => Object.values(labels).map((label) => ({ ...group, ...label })),
 );
 

@@ -15,7 +15,6 @@ import { nodeName } from '../volumes/rules/copies.ts';
 import { formatRetention } from '../volumes/rules/retention.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { putRestore } from '../store/cluster-restore.ts';
-import { featureLevel } from '../store/levels.ts';
 import { homeOf, putOp } from '../store/ops.ts';
 import { compareText } from '../store/order.ts';
 import { backupRepositoryId } from '../store/tables/backup-repositories.ts';
@@ -50,12 +49,7 @@ export function beginRestore(
   order: RestoreOrder,
   self: Self,
 ): readonly (readonly Op[])[] {
-  const cluster = view.cluster() ?? order.survey.state.cluster;
   const nowMs = Math.max(view.clusterMs, Math.floor(self.wallMs));
-  const lifecycle = {
-    ...cluster.lifecycle,
-    level: Math.max(view.level, featureLevel.clusterRestores),
-  };
   const { location, masterPassword, environment } = order.storage;
   const spec = { ...requireStorage(view), location, masterPassword, environment };
   // The takeover has changed the rows of pairs.
@@ -64,12 +58,6 @@ export function beginRestore(
     row: volumeRow(view, one.row.id) ?? one.row,
   }));
   return [
-    [
-      putOp(
-        { ...homeOf.clusterLifecycle, key: cluster.id },
-        { kind: 'clusterLifecycle', value: lifecycle },
-      ),
-    ],
     [
       putOp(
         { ...homeOf.backupRepositorySpec, key: backupRepositoryId },

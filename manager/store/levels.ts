@@ -2,11 +2,12 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import {
   featureLevel,
   floorLevel,
-  levels,
+  newestLevel,
+  releaseAt,
   type Feature,
 } from '../../common/pure/feature-levels.ts';
 
-export { featureLevel, type Feature };
+export { featureLevel, newestLevel, type Feature };
 
 /** True when every manager of the cluster supports `feature`. */
 export function hasFeature({ level }: { readonly level: number }, feature: Feature): boolean {
@@ -18,12 +19,12 @@ export function nodeHasFeature(levelMax: number, feature: Feature): boolean {
   return canManage(levelMax, featureLevel[feature]);
 }
 
-/** The release that a node runs. Nodes before 0.3.0 report none, but each of those releases had its own level. */
+/** The release that a node runs. A description that 0.1.0 or 0.2.0 has stored names only its level. */
 export function releaseOf(node: {
   readonly shoalVersion: string;
   readonly levelMax: number;
 }): string {
-  return node.shoalVersion || (levels.find(({ level }) => level === node.levelMax)?.release ?? '');
+  return node.shoalVersion || (node.levelMax > 0 ? releaseAt(node.levelMax) : '');
 }
 
 /** True for a node that last ran a release before the last one. A level of 0 is unknown. */
@@ -38,10 +39,7 @@ export function levelNeeded(uses: Partial<Record<Feature, boolean>>): number {
 }
 
 /** The oldest level that this version can apply. */
-export const oldestLevel: number = Math.min(...levels.map(({ level }) => level));
-
-/** The newest level that this version can apply. */
-export const newestLevel: number = Math.max(...levels.map(({ level }) => level));
+export const oldestLevel = 1;
 
 /**
  * Throws the fatal error for data that only a newer version can apply. Skipping it would make this

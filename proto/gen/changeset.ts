@@ -2284,7 +2284,7 @@ export interface TimelineLine {
   readonly refusal: string;
   /** What changed, as `create tasks/<id>`; bounded. */
   readonly changes: readonly string[];
-  /** The line has outlasted the routine around it, and answers no retry. Needs the feature `timelineArchive`. */
+  /** The line has outlasted the routine around it, and answers no retry. */
   readonly isArchived: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -21,7 +21,7 @@ import {
   withValue,
 } from '../lib/api/spec-samples.ts';
 import { fileKinds } from '../../common/pure/file-references.ts';
-import { featureLevel } from '../../manager/store/levels.ts';
+import { newestLevel } from '../../manager/store/levels.ts';
 import { createOp } from '../../manager/store/ops.ts';
 import { newCluster, newClusterLifecycle, newNetwork, newSecret } from '../../proto/gen/objects.ts';
 import { newNetworkSpec, newSecretSpec } from '../../proto/gen/specs.ts';
@@ -91,7 +91,7 @@ function furnishedRig(): ApiRig {
 
 async function expectService(path: string, sample: Sample): Promise<void> {
   const rig = furnishedRig();
-  const lifecycle = newClusterLifecycle({ level: featureLevel.composeBehaviours });
+  const lifecycle = newClusterLifecycle({ level: newestLevel });
   rig.store.change({
     ops: [createOp({ kind: 'cluster', value: newCluster({ id: 'c1', lifecycle }) })],
   });
@@ -244,7 +244,7 @@ test('ServiceSpec.Networks moves into the task template while a manager cannot s
 
 test('networks that came as ServiceSpec.Networks are shown there until API 1.43', async () => {
   const rig = furnishedRig();
-  const lifecycle = newClusterLifecycle({ level: featureLevel.legacyNetworks });
+  const lifecycle = newClusterLifecycle({ level: newestLevel });
   const value = newCluster({ id: 'c1', lifecycle });
   rig.store.change({ ops: [createOp({ kind: 'cluster', value })] });
   const Networks = [{ Target: 'net1' }];

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { floorLevel, floorRelease } from '../../common/pure/feature-levels.ts';
+import { featureLevel, floorLevel, floorRelease } from '../../common/pure/feature-levels.ts';
 import { minLevelOf } from '../../manager/store/min-level.ts';
 import { readContractSources } from '../../proto/generate/contract-files.ts';
 import { parseContract } from '../../proto/generate/parse.ts';
@@ -21,6 +21,10 @@ test('the floor is the last release', () => {
   });
   const preinst = new URL('../../deploy/package/debian/preinst', import.meta.url);
   expect(readFileSync(preinst, 'utf8')).toContain(`floor=${floorRelease}\n`);
+});
+
+test('no feature at or below the floor has a name: delete it with its gates', () => {
+  expect(Object.entries(featureLevel).filter(([, level]) => level <= floorLevel)).toEqual([]);
 });
 
 function fieldsOf({ members }) {

@@ -1,5 +1,6 @@
-// An older daemon stores or drops what it does not know, and reports success. So the client compares what a deploy needs with the managers' versions.
-import { labelFeature } from '../../../common/pure/label-levels.ts';
+// A daemon of the last release stores or drops what it does not know, and reports success. So the client compares what a deploy needs with the managers' versions.
+import { serviceLabels } from '../../../common/pure/labels.ts';
+import { plainLabel } from '../../../common/pure/route-names.ts';
 import {
   releaseHasFeature,
   releaseWith,
@@ -59,7 +60,7 @@ function labelNeeds(model: ComposeModel, body: DeployRequest): Need[] {
   return body.Services.flatMap(({ Name, Spec }) => {
     const typed = readExtension(model.services[Name]?.['x-shoal'], new Place([])).labels;
     return Object.keys(at(Spec, 'Labels') ?? {}).flatMap((label) => {
-      const feature = labelFeature(label);
+      const feature = serviceLabels.get(plainLabel(label))?.feature;
       const path = ['services', Name, ...(typed.has(label) ? ['x-shoal'] : [])];
       return feature === undefined ? [] : { feature, path, label };
     });

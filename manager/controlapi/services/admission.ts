@@ -198,7 +198,7 @@ function completeSpec(
   checkServiceSpec(spec, current);
   if (current !== undefined) checkServiceUpdate(current, spec);
   checkRunnable(view, spec, current);
-  checkLabels(spec, { level: view.level, current });
+  checkLabels(spec, current);
   checkCron(spec, { calendar, nowMs: view.clusterMs, current });
   // Only a release knows the service's placement group.
   const group = declaresPolicy === undefined ? current?.group : spec.group;

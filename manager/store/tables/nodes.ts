@@ -83,9 +83,8 @@ const levelOneFields = {
 } satisfies Partial<NodeDescription>;
 
 /**
- * Returns a node description in the form that level-1 managers hash. An upgraded node reports its
- * whole description at any cluster level. A level-1 manager keeps the newer fields as `unknown`
- * bytes and hashes those, so every version must do the same.
+ * Returns a node description in the form that every release hashes. The first release kept later
+ * fields as `unknown` bytes and hashed those, and stored checksums depend on that.
  */
 function asLevelOneHoldsIt(description: NodeDescription): NodeDescription {
   const known = Object.entries(description).filter(([name]) => name in levelOneFields);

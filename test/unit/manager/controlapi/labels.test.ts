@@ -2,7 +2,6 @@
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
 import { knownLabels } from '../../../../common/pure/labels.ts';
-import { featureLevel } from '../../../../manager/store/levels.ts';
 import { admit } from '../../../lib/manager/admission.ts';
 import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
 
@@ -18,21 +17,18 @@ In a stack file, put them under \`deploy.labels\`. A label belongs on a service 
 
 Each name links to the page that explains the label. \`shoal deploy\` chooses [other defaults](x-shoal.md) for some of them. A duration has the same forms as on [the command line](cli.md).
 
-The last column matters only while some nodes run an older release. It gives the [cluster level](../guides/upgrading.md) that the label needs. Below level 4, a duration cannot have days or weeks, and the period of a rate limit must be a whole number with one unit.
-
-| label | values | default | a change replaces tasks | level |
-|---|---|---|---|---|
+| label | values | default | a change replaces tasks |
+|---|---|---|---|
 `;
 
 const code = (text) => `\`${text}\``;
 
-function renderRow({ name, page, on = 'service', values, feature, ...label }) {
+function renderRow({ name, page, on = 'service', values, ...label }) {
   const cells = [
     `[${code(name)}](${posix.relative('/reference', `/guides/${page}`)})${on === 'service' ? '' : ` (${on})`}`,
     typeof values === 'string' ? values : values.map(code).join(', '),
     label.default === undefined ? '' : code(label.default),
     label.replacesTasks ?? 'no',
-    featureLevel[feature],
   ];
   return `| ${cells.join(' | ')} |\n`;
 }

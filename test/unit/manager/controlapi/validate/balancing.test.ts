@@ -18,7 +18,7 @@ test.each([
   [{ 'proxy-protocol': 'v2' }, { proxy: true, proxyProtocol: 2, clientAffinity: false }],
   [{ affinity: 'client-ip' }, { proxy: false, proxyProtocol: 0, clientAffinity: true }],
 ])('the labels %j are accepted and mean %j', (labels, balancing) => {
-  checkLabels(spec(labels), { level: 2 });
+  checkLabels(spec(labels), undefined);
   expect(balancingOf(spec(labels).labels)).toEqual(balancing);
 });
 
@@ -28,14 +28,7 @@ test.each([
   [{ affinity: 'cookie' }, 'for label shoal.lb.affinity: must be client-ip or none'],
   [{ mode: 'kernel', 'proxy-protocol': 'v2' }, 'cannot be used with shoal.lb.mode=kernel'],
 ])('the labels %j are refused, unless the service has them already', (labels, message) => {
-  expect(() => checkLabels(spec(labels), { level: 2, current: spec({}) })).toThrow(message);
-  checkLabels(spec(labels), { level: 2, current: spec(labels) });
+  expect(() => checkLabels(spec(labels), spec({}))).toThrow(message);
+  checkLabels(spec(labels), spec(labels));
   expect(balancingOf(spec(labels).labels)).toBeUndefined();
-});
-
-test('at level 1 a label can be kept or removed, but not added', () => {
-  const labelled = spec({ mode: 'proxy' });
-  expect(() => checkLabels(labelled, { level: 1 })).toThrow('upgrade all managers');
-  checkLabels(labelled, { level: 1, current: labelled });
-  checkLabels(spec({}), { level: 1, current: labelled });
 });

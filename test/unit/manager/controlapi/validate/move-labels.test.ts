@@ -8,7 +8,7 @@ const spec = (labels) => newServiceSpec({ labels: new Map(Object.entries(labels)
 
 test('case, spaces and a carriage return do not matter', () => {
   const labelled = spec({ 'shoal.drain': ' Stop-First\r', 'shoal.rebalance': 'AUTO ' });
-  checkLabels(labelled, { level: 2 });
+  checkLabels(labelled, undefined);
   expect([asksToStopFirst(labelled), asksToRebalance(labelled)]).toEqual([true, true]);
 });
 
@@ -17,12 +17,6 @@ test.each([
   ['shoal.rebalance', '', 'invalid value "" for label shoal.rebalance: must be auto or manual'],
 ])('%s=%s is refused, unless the service has it already', (name, value, message) => {
   const labelled = spec({ [name]: value });
-  expect(() => checkLabels(labelled, { level: 2 })).toThrow(message);
-  checkLabels(labelled, { level: 2, current: labelled });
-});
-
-test('automatic rebalancing cannot be turned on at level 1', () => {
-  const labelled = spec({ 'shoal.rebalance': 'auto' });
-  expect(() => checkLabels(labelled, { level: 1 })).toThrow('upgrade all managers');
-  checkLabels(labelled, { level: 1, current: labelled });
+  expect(() => checkLabels(labelled, undefined)).toThrow(message);
+  checkLabels(labelled, labelled);
 });
