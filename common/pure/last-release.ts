@@ -57,4 +57,7 @@ export const forLastRelease = {
   releasePlan: { SupportsRegistryAuth: true, SupportsRecreate: true },
   foundBuild: { StoresKeys: true },
   missingLayers: { CanStage: true },
+  stackPaths: { Supported: true },
+  /** Without it, a daemon of 0.7.0 turns the questions of a rollback into warnings. */
+  planRequest: { KnowsConsent: true },
 } as const;

@@ -7,6 +7,7 @@ import type { Claim, Op } from '../../proto/gen/changeset.ts';
 import { newNode, newNodeLifecycle, newNodeStatus, NodeState } from '../../proto/gen/objects.ts';
 import { newNodeSpec, NodeRole, type NodeAvailability } from '../../proto/gen/specs.ts';
 import { backupDamaged, backupTooNew } from '../store/backup.ts';
+import { isBelowFloor } from '../store/levels.ts';
 import { createOp, homeOf, putOp, take } from '../store/ops.ts';
 import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
 import type { AuthorityRow, ClusterRow, NodeRow } from '../store/rows.ts';
@@ -167,7 +168,11 @@ function changeOfNode(row: NodeRow, cluster: ClusterRow, self: Restorer): Change
     ops.push(putOp({ ...homeOf.nodeLifecycle, key }, { kind: 'nodeLifecycle', value }));
   }
   if (status.state !== NodeState.nodeDown) {
-    const value = { ...status, ...(wasManager ? formerManager : awaitedWorker) };
+    // The node is not away because it is refused, so its old level must not hold its tasks.
+    const description = isBelowFloor(status.description)
+      ? status.description && { ...status.description, levelMax: 0 }
+      : status.description;
+    const value = { ...status, description, ...(wasManager ? formerManager : awaitedWorker) };
     ops.push(putOp({ ...homeOf.nodeStatus, key }, { kind: 'nodeStatus', value }));
   }
   return { claims: givenUpRaftId(row, cluster.id), ops };

@@ -15,7 +15,6 @@ import { mayMigrate, tieOf, type Tie } from './tie.ts';
 import { healthOf, isStalled } from './node-health.ts';
 import { isSticky } from './sticky-node.ts';
 import { isGrouped, membersWith } from '../volumes/rules/groups.ts';
-import { isFormerNode } from '../store/cluster-restore.ts';
 import { isBelowFloor } from '../store/levels.ts';
 import { isJobSpec } from '../store/job.ts';
 import { mustStayUp } from '../specs/serving.ts';
@@ -162,7 +161,7 @@ function waitsForReboot({ view, task, tie }: Case): boolean {
 function mayWriteOnRefusedNode(one: Case): boolean {
   const { view, task, node } = one;
   if (!isBelowFloor(node.status.description) || !isDown(node) || isDrained(one)) return false;
-  return task.slot > 0 && hasStarted(one) && mayMigrate(view, task) && !isFormerNode(view, node.id);
+  return task.slot > 0 && hasStarted(one) && mayMigrate(view, task);
 }
 
 function hasOnlyNode(one: Case): boolean {

@@ -1,11 +1,13 @@
 import { MountType, type TaskSpec } from '../../proto/gen/specs.ts';
 import type { Hold } from '../specs/dependencies.ts';
 import { isDisputed } from '../store/node-machines.ts';
+import { isBelowFloor } from '../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 import { usesOfTask } from '../volumes/rules/mounts.ts';
+import { courseOf } from './course.ts';
 import { describeImpairment, isStalled } from './node-health.ts';
 import { tieOf } from './tie.ts';
 import { isDeployed } from '../specs/deployed.ts';
@@ -22,7 +24,7 @@ export function hasWritableMount(spec: TaskSpec | undefined): boolean {
 
 /** Keeps an update from stopping a task whose replacement could not start. */
 export function nodeHold(view: StoreView, service: ServiceRow): Hold | undefined {
-  return disputeHold(view, service) ?? stallHold(view, service);
+  return disputeHold(view, service) ?? stallHold(view, service) ?? refusalHold(view, service);
 }
 
 /** The stalled nodes without which the release of a global service goes on. Like a node that is down, each is updated when it recovers. */
@@ -56,6 +58,16 @@ function stallHold(view: StoreView, { id }: ServiceRow): Hold | undefined {
       restMs: pollMs,
     }
   );
+}
+
+/** A node below the floor cannot be told to stop a task, which may still write. */
+function refusalHold(view: StoreView, { id }: ServiceRow): Hold | undefined {
+  const isHeld = (task: TaskRow): boolean =>
+    task.serviceId === id && isLive(task) && courseOf(view, task).cause === 'refused';
+  const node = view
+    .nodes()
+    .find((one) => isBelowFloor(one.status.description) && view.tasksOfNode(one.id).some(isHeld));
+  return node && { reason: `waiting for an upgrade of node ${nodeName(node)}`, restMs: pollMs };
 }
 
 /** A node that two machines claim gets no new task with data, because an admin may yet choose the other machine. */

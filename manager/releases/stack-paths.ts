@@ -1,3 +1,4 @@
+import { forLastRelease } from '../../common/pure/last-release.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import type { StackPaths } from '../../proto/http/stack-paths.ts';
 import type { StoreView } from '../store/view.ts';
@@ -16,7 +17,7 @@ export function stackPaths(view: StoreView, name: string): StackPaths {
   return {
     States: Object.fromEntries(view.row(Table.stacks, name)?.memory.pathStates ?? []),
     // The client of 0.7.0 reads this field.
-    Supported: true,
+    ...forLastRelease.stackPaths,
     Subpaths: !nodes.some(
       ({ engineVersion }) => Number.parseInt(engineVersion, 10) < firstEngineWithSubpaths,
     ),

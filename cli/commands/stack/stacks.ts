@@ -1,4 +1,5 @@
 /** The verbs of `shoal stack`. */
+import { forLastRelease } from '../../../common/pure/last-release.ts';
 import { renderPlan, renderReleases, renderStackList } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
@@ -71,7 +72,10 @@ export async function runStackRollback(
   const { Plan: plan } = await callRoute(
     context,
     route,
-    { name, body: { ...body, Answers: flags.accept, PlanOnly: true } },
+    {
+      name,
+      body: { ...body, ...forLastRelease.planRequest, Answers: flags.accept, PlanOnly: true },
+    },
     signal,
   );
   const data = plan.Data

@@ -1,3 +1,4 @@
+import { forLastRelease } from '../../../common/pure/last-release.ts';
 import type { VNode } from 'preact';
 
 import type { ReleaseStart, RollbackRequest } from '../../../proto/http/stacks.ts';
@@ -32,7 +33,11 @@ export function ReleaseAction(props: ReleaseCall & Omit<ActionProps, 'run'>): VN
 
 function Plan({ path, request }: ReleaseCall): VNode {
   const { data: plan, error } = useLoaded(path, async (client) => {
-    const response = await client.post(path, { ...request, PlanOnly: true });
+    const response = await client.post(path, {
+      ...request,
+      ...forLastRelease.planRequest,
+      PlanOnly: true,
+    });
     return ((await response.json()) as ReleaseStart).Plan;
   });
   if (error !== undefined)

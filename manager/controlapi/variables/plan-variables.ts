@@ -26,12 +26,16 @@ interface Context extends Hasher {
   readonly runsJobs: boolean;
 }
 
-/** Returns the function that makes a service's record. */
+/** Refuses a client that ignores the stored variables. Returns the function that makes a service's record. */
 export function variableRecorder(
   { draft, stored: view }: Context,
-  { lifetimeMs }: Project,
+  { services, lifetimeMs }: Project,
 ): (service: ProjectService) => VariableRecord | undefined {
   const { pattern, values } = storedFor(view, draft.stack, lifetimeMs !== undefined);
+  if (values.size > 0 && services.some(({ variableFacts }) => variableFacts === undefined)) {
+    const Message = `the stack ${draft.stack} has stored variables, which this client would ignore: upgrade it`;
+    draft.errors.push({ Message });
+  }
   return ({ variableFacts: facts }) => {
     if (facts === undefined) return undefined;
     const [digests, files] = [

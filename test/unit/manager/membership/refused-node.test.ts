@@ -29,3 +29,10 @@ test('a drain gives up the writer on a refused node', () => {
   rig.nodeSpec(task.nodeId, { availability: NodeAvailability.drain });
   expect(nodeLoss(rig.view, task)).toBe('down');
 });
+
+test('an update starts no second writer beside it', () => {
+  const { rig, task } = lose(['data'], floorLevel - 1);
+  rig.change('db', { image: 'db:2', labels: { 'shoal.volumes': 'per-node' } });
+  expect(rig.tasks(task.serviceId).map(({ id }) => id)).toEqual([task.id]);
+  expect(rig.serviceNamed('db').lifecycle.message).toContain('waiting for an upgrade of node');
+});
