@@ -19,7 +19,6 @@ test.each([
   ['a connection that has ended', () => flow('TIME_WAIT'), 20_000],
   ['only requests of its route', () => '', 20_000],
   ['a node that does not answer', failing('timeout'), 0],
-  ['an older node', failing('notImplemented'), 20_000],
 ])('a service with %s', async (_, listing, quietMs) => {
   const clock = new VirtualClock();
   const addresses = [

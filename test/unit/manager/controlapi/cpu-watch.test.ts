@@ -39,7 +39,8 @@ function start() {
       unary: async () => {
         rig.asked.push(id);
         if (rig.figures[id] === undefined) throw new ShoalError('timeout', 'deadline passed');
-        return { services: [{ serviceId: 'web', unmeasured: 0, taskCpu: [], ...rig.figures[id] }] };
+        const taskCpu = [{ taskId: id, cpuPercent: rig.figures[id].cpuPercent }];
+        return { services: [{ serviceId: 'web', unmeasured: 0, taskCpu, ...rig.figures[id] }] };
       },
     }),
   });

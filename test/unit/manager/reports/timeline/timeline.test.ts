@@ -43,7 +43,7 @@ const version = (image, container = {}, replicas = 3, name = 'web') => {
 };
 
 async function report(task, state, error = '') {
-  const reports = [{ taskId: task.id, status: newTaskStatus({ state, error }) }];
+  const reports = [{ taskId: task.id, status: newTaskStatus({ state, error }), incidents: [] }];
   await writer.report(task.nodeId, reports, context.signal);
 }
 
