@@ -7,7 +7,7 @@ import {
   type Feature,
 } from '../../common/pure/feature-levels.ts';
 
-export { featureLevel, newestLevel, type Feature };
+export { newestLevel, type Feature };
 
 /** True when every manager of the cluster supports `feature`. */
 export function hasFeature({ level }: { readonly level: number }, feature: Feature): boolean {

@@ -234,14 +234,6 @@ test.skipIf(definitions === undefined).each<[string, Samples]>([
   expect(Object.keys(samples).sort()).toEqual(definitions?.leavesOf(name).toSorted());
 });
 
-test('ServiceSpec.Networks moves into the task template while a manager cannot store its place', async () => {
-  const rig = furnishedRig();
-  const spec = { ...minimal, Networks: [{ Target: 'net1' }] };
-  expect(await rig.post('/v1.43/services/create', spec)).toMatchObject({ status: 201 });
-  const shown = (await rig.get('/v1.43/services/s1')).json;
-  expect(shown).toMatchObject({ Spec: { TaskTemplate: { Networks: [{ Target: 'net1' }] } } });
-});
-
 test('networks that came as ServiceSpec.Networks are shown there until API 1.43', async () => {
   const rig = furnishedRig();
   const lifecycle = newClusterLifecycle({ level: newestLevel });

@@ -198,7 +198,10 @@ export class ShoalNode implements AsyncDisposable {
     } finally {
       socket.destroy();
     }
-    return until === 'socket' || (await this.shoal('status')).code === 0;
+    if (until === 'socket') return true;
+    const { code, stderr } = await this.shoal('status');
+    // The client refuses a daemon that is older than the last release, once that has answered.
+    return code === 0 || stderr.includes('runs a release of Shoal before');
   }
 
   /** Prints the daemon's problems from its log, so that a failing test shows them. */

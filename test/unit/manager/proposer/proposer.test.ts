@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../../../common/pure/limits.ts';
 import { decodeBatch, encodeBatch, newBatch } from '../../../../proto/gen/changeset.ts';
-import { Table, newNode } from '../../../../proto/gen/objects.ts';
+import { Table, newNode, newStack, newStackMemory } from '../../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../../proto/gen/specs.ts';
 import type { Leadership } from '../../../../manager/consensus/port.ts';
 import { createOp, deleteOp, readBucket } from '../../../../manager/store/ops.ts';
@@ -231,7 +231,10 @@ describe('proposing', () => {
     await using rig = new ProposerRig();
     const noId = rig.submit({ id: '' });
     const tooNew = rig.submit({ reads: [readBucket('volumes', 0)] });
-    const aboveLevel = rig.submit({ ops: [deleteOp(Table.secrets, 's')] });
+    const memory = newStackMemory({ names: ['db'] });
+    const aboveLevel = rig.submit({
+      ops: [createOp({ kind: 'stack', value: newStack({ id: 's', memory }) })],
+    });
     const node = newNode({ id: 'n' });
     const ops = Array.from({ length: limits.setOps + 1 }, () =>
       createOp({ kind: 'node', value: node }),

@@ -133,8 +133,8 @@ test('a new guard with a mistyped route name is refused', async () => {
 });
 
 test('a label without a check of its own is refused below its level', async () => {
-  const services = site({ 'shoal.placement.group': 'none' });
-  expect((await new ReleasesRig({ level: 3 }).plan(services)).Errors).toMatchObject([
-    { Message: expect.stringContaining('label shoal.placement.group needs a newer version') },
+  const services = site({ 'shoal.http.open': 'true' });
+  expect((await new ReleasesRig({ level: 7 }).plan(services)).Errors).toMatchObject([
+    { Message: expect.stringContaining('label shoal.http.open needs a newer version') },
   ]);
 });
