@@ -67,7 +67,7 @@ import {
 import { checkContainersMayGo } from '../lifecycle/kept-database.ts';
 import { isDeployed } from '../specs/deployed.ts';
 import { filterServices, findService } from './services/service.ts';
-import { checkNoUnreportedFork } from './services/forks.ts';
+import { checkNoUnreportedFork } from './services/unreported-forks.ts';
 import { admitService, type ServiceRequest } from './services/admission.ts';
 import { RemovalControl } from './nodes/removal-control.ts';
 import { MoveControl } from './moves/move-control.ts';

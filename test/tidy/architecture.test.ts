@@ -30,7 +30,11 @@ describe('the tree', () => {
 
   test('volumes and releases ask nodeIs or healthOf, which tell a suspect node from a dead one', () => {
     const rawState = /\b(?:NodeState|isDown|shownStatus|mayReturn)\b/;
-    const ruled = files.filter(({ path }) => /^manager\/(?:volumes|releases)\//.test(path));
+    const ruled = files.filter(({ path }) =>
+      /^manager\/(?:(?:volumes|standby|backups|stacks|images)\/(?:.*\/)?rules|volumes\/(?:placement|transition|moves)|standby\/jobs|backups\/volume|stacks\/(?:release|rollback))/.test(
+        path,
+      ),
+    );
     expect(ruled.length).toBeGreaterThan(10);
     expect(ruled.filter(({ text }) => rawState.test(text)).map(({ path }) => path)).toEqual([]);
   });

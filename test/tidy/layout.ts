@@ -46,10 +46,23 @@ function folder(
   return { path, codeClass, ...imports, flat: false, ...options };
 }
 
+/** The siblings of which a folder may import every file. */
+const partners: Readonly<Record<string, readonly string[]>> = {
+  'manager/consensus/thread': ['manager/consensus/transport'],
+  'worker/backups': ['worker/volumes'],
+  'worker/backups/platform': ['worker/volumes', 'worker/volumes/platform'],
+  'worker/executor': ['worker/images'],
+  'worker/images': ['worker/executor'],
+  'worker/volumes': ['worker/backups'],
+  'worker/volumes/platform': ['worker/backups', 'worker/backups/platform'],
+};
+
 /** Declares sibling folders that may import only each other's `port.ts`. */
 function row(paths: readonly string[], mayImport: readonly string[]): Folder[] {
   return paths.map((path) =>
-    folder('shell', path, mayImport, { mayImportPortOf: paths.filter((other) => other !== path) }),
+    folder('shell', path, [...mayImport, ...(partners[path] ?? [])], {
+      mayImportPortOf: paths.filter((other) => other !== path),
+    }),
   );
 }
 
@@ -57,20 +70,25 @@ const shapes = ['common/pure', 'proto/gen', 'proto/http'];
 const common = ['common/pure', 'common/ports', 'common/run'];
 const shared = [...common, 'proto/gen', 'proto/http', 'proto/rpc', 'proto/ports', 'proto/streams'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
-const rules = ['manager/store', 'manager/specs', 'manager/volumes/rules'];
+/** What specs mean. The first two folders of features belong here, because a spec names its stack and its image. */
+const specs = ['manager/specs', 'manager/stacks/rules', 'manager/images/rules'];
+/** The other rules that the scheduler and the orchestrator follow. */
+const dataRules = ['volumes', 'standby', 'backups', 'logs'].map((name) => `manager/${name}/rules`);
+const rules = ['manager/store', ...specs, ...dataRules];
 const model = [...rules, 'manager/operations', 'manager/lifecycle', 'manager/traffic'];
+/** The pure code of a feature's subfolder, which may ask the deciders. */
+const subjectRules = [
+  /*OLD*/ 'manager/releases',
+  /*END*/ ...['stacks', 'images', 'backups'].map((name) => `manager/${name}/*/rules`),
+];
 const reports = [
   'manager/reports/explain',
   'manager/reports/timeline',
-  'manager/releases',
+  ...subjectRules,
   'manager/mesh',
 ];
-/** Each may import those before it. */
-const aboveReports = [
-  'manager/volumes/transition',
-  'manager/volumes/placement',
-  'manager/reports/problems',
-];
+const placement = ['manager/volumes/placement', 'manager/standby/placement'];
+const aboveReports = ['manager/volumes/transition', ...placement, 'manager/reports/problems'];
 const managerPure = [
   ...model,
   'manager/agents/liveness',
@@ -79,13 +97,23 @@ const managerPure = [
   ...aboveReports,
   'manager/reports/risks',
 ];
-const aboveApi = [
-  'manager/releases/driver',
+/** The use cases and the leader's jobs of each feature. They build on `controlapi` and on each other. */
+const features = [
+  /*OLD*/ 'manager/trees',
   'manager/backup',
-  'manager/bootstrap',
-  'manager/rpc',
-  'manager/reports/metrics',
+  'manager/releases/driver', /*END*/
+  'manager/access',
+  'manager/backups',
+  'manager/images',
+  'manager/logs',
+  'manager/reports/api',
+  'manager/reports/usage',
+  'manager/routes',
+  'manager/stacks',
+  'manager/standby',
+  'manager/volumes',
 ];
+const aboveFeatures = ['manager/bootstrap', 'manager/rpc', 'manager/reports/metrics'];
 const managerRow = [
   'manager/loop',
   'manager/consensus',
@@ -94,24 +122,30 @@ const managerRow = [
   'manager/agents/dispatcher',
   'manager/membership',
   'manager/ca',
-  'manager/agents/logbroker',
+  /*OLD*/ 'manager/agents/logbroker', /*END*/
+  'manager/logs/broker',
   'manager/agents/calls',
   'manager/reports/events',
 ];
-const managerShell = [
-  'manager/trees',
-  'manager/time',
+const belowApi = [
+  'manager/access/scope',
   'manager/agents/usage',
+  'manager/https',
+  'manager/reports/notify',
+  'manager/time',
+];
+const api = ['manager/controlapi', 'manager/controlapi/validate'];
+const managerAll = [
+  'manager/raft',
+  ...managerPure,
   ...managerRow,
   'manager/leader',
-  'manager/https',
-  'manager/volumes',
-  'manager/reports/notify',
-  'manager/controlapi',
-  ...aboveApi,
+  ...belowApi,
+  ...api,
+  ...features,
+  ...aboveFeatures,
   'manager',
 ];
-const managerAll = ['manager/raft', ...managerPure, 'manager/controlapi/validate', ...managerShell];
 const managerEdge = [
   'manager/consensus/transport',
   'manager/consensus/thread',
@@ -123,8 +157,10 @@ const managerEdge = [
 const workerPure = ['worker/task', 'worker/dataplane'];
 const workerRow = [
   'worker/attachments',
+  'worker/backups',
   'worker/disk',
   'worker/floating',
+  'worker/images',
   'worker/journal',
   'worker/logs',
   'worker/executor',
@@ -137,6 +173,7 @@ const workerRow = [
 ];
 const workerAll = [...workerPure, ...workerRow, 'worker/agent', 'worker'];
 const workerEdge = [
+  'worker/backups/platform',
   'worker/floating/host',
   'worker/network/kernel',
   'worker/probes/sockets',
@@ -183,16 +220,22 @@ function commonAndProto(): Folder[] {
   ];
 }
 
+/** Declares folders that may import each other. */
+function layer(codeClass: CodeClass, paths: readonly string[], below: readonly string[]): Folder[] {
+  return paths.map((path) => folder(codeClass, path, [...below, ...paths]));
+}
+
 function pureManager(): Folder[] {
+  const belowReports = [...shapes, ...model, ...deciders];
   return [
     folder('pure', 'manager/raft', []),
     folder('pure', 'manager/store', shapes),
     folder('pure', 'manager/agents/liveness', shapes),
-    folder('pure', 'manager/specs', [...shapes, 'manager/store']),
-    folder('pure', 'manager/volumes/rules', [...shapes, 'manager/store', 'manager/specs']),
+    ...layer('pure', specs, [...shapes, 'manager/store']),
+    ...layer('pure', dataRules, [...shapes, 'manager/store', ...specs]),
     folder('pure', 'manager/operations', [...shapes, ...rules]),
     folder('pure', 'manager/lifecycle', [...shapes, ...rules, 'manager/operations']),
-    folder('pure', 'manager/traffic', [...shapes, 'manager/store', 'manager/specs']),
+    folder('pure', 'manager/traffic', [...shapes, 'manager/store', ...specs]),
     folder('pure', 'manager/scheduler', [...shapes, ...model]),
     folder('pure', 'manager/allocator', [...shapes, ...model]),
     folder('pure', 'manager/orchestrator', [
@@ -201,84 +244,39 @@ function pureManager(): Folder[] {
       'manager/allocator',
       'manager/scheduler',
     ]),
-    folder('pure', 'manager/reports/explain', [
-      ...shapes,
-      ...model,
-      ...deciders,
-      'manager/reports/timeline',
-      'manager/releases',
-    ]),
-    folder('pure', 'manager/releases', [
-      ...shapes,
-      ...model,
-      ...deciders,
-      'manager/reports/timeline',
-    ]),
     folder('pure', 'manager/reports/timeline', [...shapes, ...model]),
-    folder('pure', 'manager/mesh', [...shapes, ...model, 'manager/reports/timeline']),
-    ...aboveReports.map((path, index) =>
-      folder('pure', path, [
-        ...shapes,
-        ...model,
-        ...deciders,
-        ...reports,
-        ...aboveReports.slice(0, index),
-      ]),
-    ),
-    folder('pure', 'manager/reports/risks', [
-      ...shapes,
-      ...model,
-      ...deciders,
-      ...aboveReports,
-      'manager/releases',
+    ...layer('pure', subjectRules, [...belowReports, 'manager/reports/timeline']),
+    folder('pure', 'manager/reports/explain', [
+      ...belowReports,
+      'manager/reports/timeline',
+      ...subjectRules,
     ]),
+    folder('pure', 'manager/mesh', [...shapes, ...model, 'manager/reports/timeline']),
+    folder('pure', 'manager/volumes/transition', [...belowReports, ...reports]),
+    ...layer('pure', placement, [...belowReports, ...reports, 'manager/volumes/transition']),
+    folder('pure', 'manager/reports/problems', [...belowReports, ...reports, ...aboveReports]),
+    folder('pure', 'manager/reports/risks', [...belowReports, ...subjectRules, ...aboveReports]),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
   ];
 }
 
 function manager(): Folder[] {
+  const belowLeader = [...shared, ...managerPure, ...managerRow];
+  const belowFeatures = [...belowLeader, 'manager/leader', ...belowApi, ...api];
   return [
     ...pureManager(),
     ...row(managerRow, [...shared, 'manager/raft', ...managerPure]),
-    folder('shell', 'manager/leader', [...shared, ...managerPure, ...managerRow]),
-    ...['manager/volumes', 'manager/https', 'manager/reports/notify', 'manager/agents/usage'].map(
-      (path) => folder('shell', path, [...shared, ...managerPure, ...managerRow, 'manager/leader']),
+    folder('shell', 'manager/leader', belowLeader),
+    ...belowApi.map((path) =>
+      folder('shell', path, [...belowLeader, 'manager/leader' /*OLD*/, ...api /*END*/]),
     ),
-    folder('shell', 'manager/time', [...shared, ...managerPure, ...managerRow, 'manager/leader']),
-    folder('shell', 'manager/trees', [
-      ...shared,
-      ...managerPure,
-      ...managerRow,
-      'manager/leader',
-      'manager/volumes',
-    ]),
-    folder('shell', 'manager/controlapi', [
-      'manager/trees',
-      'manager/agents/usage',
-      'manager/leader',
-      'manager/reports/notify',
-      'manager/https',
-      'manager/volumes',
-      ...shared,
-      ...managerPure,
-      'manager/controlapi/validate',
-      ...managerRow,
-    ]),
-    ...aboveApi.map((path) =>
-      folder('shell', path, [
-        ...shared,
-        'manager/raft',
-        ...managerPure,
-        ...managerRow,
-        'manager/leader',
-        'manager/volumes',
-        'manager/controlapi',
-      ]),
+    folder('shell', 'manager/controlapi', [...belowFeatures /*OLD*/, ...features /*END*/]),
+    ...layer('shell', features, belowFeatures),
+    ...aboveFeatures.map((path) =>
+      folder('shell', path, [...belowFeatures, 'manager/raft', ...features]),
     ),
     folder('shell', 'manager', [...shared, ...managerAll], { flat: true }),
-    ...managerEdge.map((path) =>
-      edgeOf(path, [...shared, 'manager/raft', ...managerPure, ...(composed[path] ?? [])]),
-    ),
+    ...managerEdge.map((path) => edgeOf(path, [...shared, 'manager/raft', ...managerPure])),
   ];
 }
 
@@ -291,11 +289,6 @@ function worker(): Folder[] {
     ...workerEdge.map((path) => edgeOf(path, [...shared, ...workerPure])),
   ];
 }
-
-/** The edge folders that each entry point may import in order to wire them together. */
-const composed: Readonly<Record<string, readonly string[]>> = {
-  'manager/consensus/thread': ['manager/consensus/transport'],
-};
 
 const edgePackages: Readonly<Record<string, readonly string[]>> = {
   'manager/consensus/transport': ['@grpc/grpc-js'],
@@ -313,9 +306,14 @@ const edgePackages: Readonly<Record<string, readonly string[]>> = {
  */
 function edgeOf(path: string, parentMayImport: readonly string[]): Folder {
   const parent = path.slice(0, path.lastIndexOf('/'));
-  return folder('edge', path, [...parentMayImport, 'common/platform', parent], {
-    packages: edgePackages[path] ?? [],
-  });
+  return folder(
+    'edge',
+    path,
+    [...parentMayImport, 'common/platform', parent, ...(partners[path] ?? [])],
+    {
+      packages: edgePackages[path] ?? [],
+    },
+  );
 }
 
 const cliRender = ['cli/render', 'cli/commands/*/render'];

@@ -14,7 +14,7 @@ import { routeLabel } from '../../../common/pure/route-names.ts';
 import { commonHosts } from '../../specs/routes.ts';
 import { loginsIn } from '../../../common/pure/login-address.ts';
 import { serviceNamed } from '../services/service.ts';
-import { isNameOfStack } from './names.ts';
+import { isNameOfStack } from './stack-names.ts';
 
 export function trafficRefusals(limit: Limit, spec: ServiceSpec): Refusal[] {
   const own = servicesOfStack(limit.view, limit.stack).map(({ current }) => current.spec);

@@ -9,7 +9,7 @@ import type { StoreView } from '../../store/view.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { isNameOfStack, serviceOfImageVolume } from './names.ts';
+import { isNameOfStack, serviceOfImageVolume } from './stack-names.ts';
 import { unlessGranted, type Limit, type Refusal } from './refusal.ts';
 
 export function namedVolumes({ task }: ServiceSpec): readonly string[] {

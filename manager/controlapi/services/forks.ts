@@ -3,13 +3,12 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { copyOn, homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { copyOn, homeNode } from '../../volumes/rules/copies.ts';
 import { firstSlotOf, localMountsOf } from '../../volumes/rules/mounts.ts';
 import { describeVolume, policyLabel } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { holdsData } from '../../volumes/rules/vanished.ts';
 import { commonMounts, databaseIn, replicasAtMost } from '../../volumes/rules/writers.ts';
-import { askNodes, type VolumeParts } from '../volumes/survey.ts';
 import { serviceNamed } from './service.ts';
 
 /** Judges by the homes' last reports. @throws ShoalError `failedPrecondition` */
@@ -18,26 +17,7 @@ export function checkNoFork(view: StoreView, spec: ServiceSpec): void {
     if (holdsData(copyOn(homeNode(view, row), row.id))) throw forkError(view, spec, row);
 }
 
-/** Asks the homes, whose reports may lag a minute behind the first write. @throws ShoalError `failedPrecondition` */
-export async function checkNoUnreportedFork(
-  parts: Pick<VolumeParts, 'channelTo'>,
-  view: StoreView,
-  spec: ServiceSpec,
-  signal: AbortSignal,
-): Promise<void> {
-  const rows = forkedVolumes(view, spec);
-  const nodes = rows.map((row) => homeNode(view, row)).filter(isReporting);
-  const names = rows.map(({ id }) => id);
-  const answers = await askNodes(parts, nodes, { names, measure: false }, signal);
-  for (const row of rows) {
-    const answer = answers.get(row.home.nodeId);
-    if (typeof answer !== 'object') continue;
-    if (answer.some(({ copy }) => copy?.name === row.id && holdsData(copy)))
-      throw forkError(view, spec, row);
-  }
-}
-
-function forkedVolumes(view: StoreView, spec: ServiceSpec): readonly VolumeRow[] {
+export function forkedVolumes(view: StoreView, spec: ServiceSpec): readonly VolumeRow[] {
   const before = serviceNamed(view, spec.name)?.current.spec;
   if (before === undefined || firstSlotOf(spec) === undefined) return [];
   if (replicasAtMost(spec) <= Math.max(1, replicasAtMost(before))) return [];
@@ -46,7 +26,7 @@ function forkedVolumes(view: StoreView, spec: ServiceSpec): readonly VolumeRow[]
     .flatMap(({ name }) => volumeRow(view, name) ?? []);
 }
 
-function forkError(view: StoreView, spec: ServiceSpec, { id }: VolumeRow): ShoalError {
+export function forkError(view: StoreView, spec: ServiceSpec, { id }: VolumeRow): ShoalError {
   const command = (policy: string): string =>
     `"shoal service update --label-add ${policyLabel}=${policy} --replicas ${replicasAtMost(spec)} ${spec.name}"`;
   const database = commonMounts(spec)

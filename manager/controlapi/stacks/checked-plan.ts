@@ -1,7 +1,7 @@
 // Adds the refusals of the caller's role and of its limit to stacks to a plan.
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { Project, ReleaseAuthor } from '../../../proto/ports/stack-api.ts';
-import { maskedPlan } from '../limits/masks.ts';
+import { maskedPlan } from '../limits/masked-plan.ts';
 import {
   heldPortRefusals,
   plannedRefusals,
