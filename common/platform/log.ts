@@ -2,7 +2,7 @@ import { destination, pino, stdTimeFunctions } from 'pino';
 import type { Logger } from 'pino';
 
 import type { Log, LogFields, LogLevel } from '../ports/log.ts';
-import { withoutOutput } from '../pure/private-text.ts';
+import { withoutOutput } from '../pure/access/private-text.ts';
 
 /**
  * Writes JSON lines to standard error, synchronously, so that the last line before a crash is not

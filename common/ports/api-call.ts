@@ -1,5 +1,5 @@
-import type { ApiRole } from '../pure/api-roles.ts';
-import type { StackScope } from '../pure/stack-scope.ts';
+import type { ApiRole } from '../pure/access/api-roles.ts';
+import type { StackScope } from '../pure/access/stack-scope.ts';
 import type { Actor } from './identity.ts';
 
 /** The context of an API request: its caller, its trace id for the logs, and its abort signal. */

@@ -1,6 +1,6 @@
 // A task's status message ends with the output of its failed health check. Its error keeps swarm mode's text.
 import { splitStatusMessage } from './older-texts.ts';
-import { healthOpening } from './private-text.ts';
+import { healthOpening } from './access/private-text.ts';
 
 /** Characters kept from the end of the output, where programs print their error. */
 const outputLength = 500;

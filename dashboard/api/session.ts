@@ -1,7 +1,7 @@
 import { type Context, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 
-import type { ApiRole } from '../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../common/pure/access/api-roles.ts';
 import type { ResponseOf } from '../../proto/http/shoal-routes.ts';
 import { Client } from './client.ts';
 import { EventFeed } from './event-feed.ts';

@@ -1,4 +1,4 @@
-import { apiCommonName } from '../../common/pure/api-roles.ts';
+import { apiCommonName } from '../../common/pure/access/api-roles.ts';
 import { certificateBackdateMs, earliestTimeMs } from '../../common/pure/certificate-policy.ts';
 import type { ClusterId, NodeId } from '../../common/pure/ids.ts';
 import type { CertificateTemplate } from './port.ts';

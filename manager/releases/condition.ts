@@ -23,7 +23,7 @@ import { counted } from '../reports/timeline/names.ts';
 import { isStoppedForReboot, lastExitOf, upSinceMs, wasInterrupted } from '../specs/exits.ts';
 import { exitsSince } from '../../common/pure/restart-rules.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
-import { withoutEnvDetails } from '../../common/pure/private-text.ts';
+import { withoutEnvDetails } from '../../common/pure/access/private-text.ts';
 import {
   crashesMax,
   endedByItself,

@@ -1,5 +1,5 @@
 // Which stacks own the objects that carry no label. A name never decides: `shop_eu_db` may be of `shop` or of `shop_eu`.
-import { isInScope, type StackScope } from '../../common/pure/stack-scope.ts';
+import { isInScope, type StackScope } from '../../common/pure/access/stack-scope.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { mountsKey } from '../store/buckets.ts';

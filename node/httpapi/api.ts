@@ -1,7 +1,7 @@
 import { type ErrorCodeName, isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
 import { responseFor } from './access/hidden-values.ts';
-import { requireRole } from '../../manager/controlapi/access/require-role.ts';
+import { requireRole } from '../../manager/access/roles/require-role.ts';
 import { requireRoute } from './access/require-route.ts';
 import type { Call, Route } from './call.ts';
 import { EngineCalls } from './engine-calls.ts';

@@ -1,6 +1,6 @@
 import type { ByteStream } from '../../common/ports/streams.ts';
-import type { ApiRole } from '../../common/pure/api-roles.ts';
-import type { StackScope } from '../../common/pure/stack-scope.ts';
+import type { ApiRole } from '../../common/pure/access/api-roles.ts';
+import type { StackScope } from '../../common/pure/access/stack-scope.ts';
 import type { Actor, PeerIdentity } from '../../common/ports/identity.ts';
 
 /** HTTP headers with lower-case names. The values of a repeated header are joined. */

@@ -2,7 +2,7 @@
 // docs/reference/api.md and openapi.json are generated from it. Fields and values may be added, but none may change its meaning,
 // and a field that a released daemon lacks must be optional.
 import type { AddressRequest, FloatingAddressInfo } from './addresses.ts';
-import type { ApiRole } from '../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../common/pure/access/api-roles.ts';
 import type * as restores from './cluster-restore.ts';
 import type { RepairRequest } from './backup-checks.ts';
 import type * as builds from './builds.ts';

@@ -1,4 +1,4 @@
-import type { ApiRole } from '../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../common/pure/access/api-roles.ts';
 
 /** The limit of a stack token. A token for the whole cluster has neither field. */
 export interface TokenLimit {

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../common/ports/api-call.ts';
-import type { StackScope } from '../../common/pure/stack-scope.ts';
+import type { StackScope } from '../../common/pure/access/stack-scope.ts';
 import type { ServiceSpec } from '../gen/specs.ts';
 
 /** A task, as the container routes need it. */

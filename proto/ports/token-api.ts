@@ -1,6 +1,6 @@
-import type { ApiRole } from '../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../common/pure/access/api-roles.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
-import type { StackScope } from '../../common/pure/stack-scope.ts';
+import type { StackScope } from '../../common/pure/access/stack-scope.ts';
 
 /** An API token, without its secret. Times are milliseconds since the Unix epoch. */
 export interface TokenView {

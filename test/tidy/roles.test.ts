@@ -1,7 +1,7 @@
 // Generates the table of docs/reference/roles.md from the route table; `vitest --update` rewrites it.
 import { expect, test } from 'vitest';
 
-import { apiRoles } from '../../common/pure/api-roles.ts';
+import { apiRoles } from '../../common/pure/access/api-roles.ts';
 import { allRoutes } from '../../node/httpapi/route-table.ts';
 import { VirtualClock } from '../lib/fakes/virtual-clock.ts';
 import { stackRoleOf } from './openapi.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { commandOpening } from '../../common/pure/private-text.ts';
+import { commandOpening } from '../../common/pure/access/private-text.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import { newTaskReadiness, TaskState, type TaskStatus } from '../../proto/gen/objects.ts';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-import { apiRoles } from '../../../common/pure/api-roles.ts';
+import { apiRoles } from '../../../common/pure/access/api-roles.ts';
 import type { OutputFlags } from '../context.ts';
 import type { TokenCreateFlags } from './tokens.ts';
 import type { ContextFlags } from './platform/context-commands.ts';

@@ -1,4 +1,4 @@
-import type { ApiRole } from '../../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type * as http from '../../../proto/http/tokens.ts';

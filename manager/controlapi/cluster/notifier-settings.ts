@@ -1,7 +1,7 @@
 // Checks the settings of a notifier. Errors repeat no invalid input, because a URL may be in the wrong field.
 import { parseDuration } from '../../../common/pure/duration.ts';
 import { invalid } from '../../../common/pure/errors.ts';
-import { isStackPattern } from '../../../common/pure/stack-scope.ts';
+import { isStackPattern } from '../../../common/pure/access/stack-scope.ts';
 import type { NotifierSpec } from '../../../proto/gen/objects.ts';
 import { notifierEvents, type NotifierSettings } from '../../../proto/http/notifiers.ts';
 import { wants } from '../../reports/notify/selection.ts';

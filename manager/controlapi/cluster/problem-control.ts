@@ -14,8 +14,8 @@ import { serviceCondition } from '../../releases/current-condition.ts';
 import { findService } from '../services/service.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { pathWarning } from '../../specs/path-warning.ts';
-import { problemsFor } from '../scope/scoped-reports.ts';
-import { viewFor } from '../scope/scoped-view.ts';
+import { problemsFor } from '../../access/stack-tokens/scoped-reports.ts';
+import { viewFor } from '../../access/scope/scoped-view.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 
 /** How long the list waits for a current store. Less than a request may take, so that a manager with a hung disk still answers. */

@@ -6,7 +6,7 @@ import { readTimeline } from '../../reports/timeline/read-timeline.ts';
 import { servicesOfStack } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findService } from '../services/service.ts';
-import type { StackScope } from '../../../common/pure/stack-scope.ts';
+import type { StackScope } from '../../../common/pure/access/stack-scope.ts';
 
 /**
  * Reads the timeline. A service's name also selects the removed services that had it, except for a stack token:

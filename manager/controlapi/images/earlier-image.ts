@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { repositoryOf } from '../../../common/pure/image-reference.ts';
-import { isInScope } from '../../../common/pure/stack-scope.ts';
+import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StoreView } from '../../store/view.ts';
 import { holdersOf } from './pushed-image.ts';

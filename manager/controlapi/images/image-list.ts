@@ -1,5 +1,5 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { isInScope, type StackScope } from '../../../common/pure/stack-scope.ts';
+import { isInScope, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table, type ImageVersion, type PushedImageSpec } from '../../../proto/gen/objects.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import { imageUsers } from '../../releases/image-users.ts';

@@ -1,12 +1,12 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { digestOf, canonicalTag } from '../../../common/pure/image-reference.ts';
-import { isInScope } from '../../../common/pure/stack-scope.ts';
+import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { checkStackName, servicesOfStack } from '../../specs/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 import type { StoreView } from '../../store/view.ts';
-import { usesForeign } from '../limits/references.ts';
+import { usesForeign } from '../../access/stack-tokens/references.ts';
 import { earlierImage } from './earlier-image.ts';
 
 /**

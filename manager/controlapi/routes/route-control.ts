@@ -28,7 +28,7 @@ import { routeSummary, sumTraffic } from './route-views.ts';
 import { findService } from '../services/service.ts';
 import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { checkRouteSettings } from '../validate/route-settings.ts';
-import { viewFor } from '../scope/scoped-view.ts';
+import { viewFor } from '../../access/scope/scoped-view.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
 import { freshView } from '../fresh-view.ts';
 import { checkTrustedServices } from './trusted-services.ts';

@@ -11,7 +11,7 @@ import {
   updateSecretChange,
 } from './secret.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
-import { viewFor } from '../scope/scoped-view.ts';
+import { viewFor } from '../../access/scope/scoped-view.ts';
 
 /** Implements the API for secrets, or for configs, on a manager. */
 export class SecretControl implements SecretApi {

@@ -1,4 +1,4 @@
-import type { ApiRole } from '../../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';

@@ -1,5 +1,5 @@
 import { proxyKinds } from '../../../common/pure/proxy-marks.ts';
-import { isGranted, type StackScope } from '../../../common/pure/stack-scope.ts';
+import { isGranted, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 
 /** Records the proxies that an image of a stack token's choice may not configure. The record stays for as long as the image does. */

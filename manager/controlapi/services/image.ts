@@ -4,7 +4,7 @@ import { newPlacement, newPlatform, type ServiceSpec } from '../../../proto/gen/
 import { tagKey } from '../../store/tables/pushed-images.ts';
 import type { StoreView } from '../../store/view.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { isGranted, type StackScope } from '../../../common/pure/stack-scope.ts';
+import { isGranted, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import { storedSpecs } from '../../releases/owners.ts';
 import { imageOf } from '../../specs/image-fetch.ts';
 import { servicesOfStack, stackOf } from '../../specs/stack.ts';

@@ -1,4 +1,4 @@
-import type { ApiRole } from '../../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
 import { HostOptionLabel, labelError, ShareLabel } from '../../../common/pure/labels.ts';
 import { isTargetOf } from '../../../common/pure/share-targets.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';

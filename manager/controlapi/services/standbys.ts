@@ -1,5 +1,5 @@
 // Admits a spec that asks for a standby, or that mounts a volume which has one.
-import type { ApiRole } from '../../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { ComposeLabel, standbyLabel } from '../../../common/pure/labels.ts';

@@ -15,7 +15,7 @@ import { partsOf } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isRestorable, type ServicePlan } from './plan-service.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
-import { networkOf } from '../limits/references.ts';
+import { networkOf } from '../../access/stack-tokens/references.ts';
 
 /** Checks each new spec, each spec that a failure would restore, and each removal. Returns the refusals. */
 export async function authorizePlan(

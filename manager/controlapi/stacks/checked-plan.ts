@@ -1,14 +1,14 @@
 // Adds the refusals of the caller's role and of its limit to stacks to a plan.
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { Project, ReleaseAuthor } from '../../../proto/ports/stack-api.ts';
-import { maskedPlan } from '../limits/masked-plan.ts';
+import { maskedPlan } from '../../access/stack-tokens/masked-plan.ts';
 import {
   heldPortRefusals,
   plannedRefusals,
   projectRefusals,
   type LookedUpProject,
-} from '../limits/project.ts';
-import { refusalNotes } from '../limits/refusal.ts';
+} from '../../access/stack-tokens/project.ts';
+import { refusalNotes } from '../../access/scope/refusal.ts';
 import { authorizePlan, authorizeUnplanned, authorizeCopy } from './authorize.ts';
 import type { Nodes } from './local-images.ts';
 import type { Planned } from './plan.ts';

@@ -33,7 +33,7 @@ import { isJobSpec } from '../../store/job.ts';
 import { createOp, homeOf, readOf } from '../../store/ops.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
-import { submitInScope } from '../limits/service-request.ts';
+import { submitInScope } from '../../access/stack-tokens/service-request.ts';
 import type { Nodes } from './local-images.ts';
 import { stagingChange, type StagingParts } from './staging.ts';
 import { heldText } from '../../releases/data-rollback.ts';

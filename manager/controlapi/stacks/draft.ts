@@ -1,6 +1,6 @@
 import { attempt, isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
-import { withoutEnvDetails } from '../../../common/pure/private-text.ts';
+import { withoutEnvDetails } from '../../../common/pure/access/private-text.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { PendingView } from '../../store/pending-view.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -25,8 +25,8 @@ import { goalOfProject, planGoal, type Goal, type PlanContext, type Planned } fr
 import { withPulls } from './pulls.ts';
 import { stalePlan, type StagingParts } from './staging.ts';
 import { planPreferredHomes, preferredPaths } from './plan-homes.ts';
-import { withOwnPreferences, type LookedUpProject } from '../limits/project.ts';
-import { requireStack } from '../limits/refusal.ts';
+import { withOwnPreferences, type LookedUpProject } from '../../access/stack-tokens/project.ts';
+import { requireStack } from '../../access/scope/refusal.ts';
 import { checkedPlan, refusedProject, withErrors } from './checked-plan.ts';
 import { planWithPreview } from '../previews/plan-preview.ts';
 import { oversizedVolumes } from '../volumes/standby-fit.ts';

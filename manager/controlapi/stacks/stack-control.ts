@@ -27,8 +27,12 @@ import { withTried } from '../../releases/updates/checks.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';
 import type { StoreView } from '../../store/view.ts';
-import { releaseStatusFor, stackFor, withMasked } from '../scope/scoped-releases.ts';
-import { viewFor } from '../scope/scoped-view.ts';
+import {
+  releaseStatusFor,
+  stackFor,
+  withMasked,
+} from '../../access/stack-tokens/scoped-releases.ts';
+import { viewFor } from '../../access/scope/scoped-view.ts';
 import { findService } from '../services/service.ts';
 import { submitAnyway, submitChange } from '../../proposer/submit.ts';
 import { authorizeStop } from './authorize.ts';
@@ -75,7 +79,7 @@ import { releaseActivities } from './activities.ts';
 import { withPresentGuards } from './rollback-guards.ts';
 import { renewalChange } from './renewal.ts';
 import { withVersionQuestions } from './plan-versions.ts';
-import { foreignNameMask } from '../limits/masks.ts';
+import { foreignNameMask } from '../../access/scope/masks.ts';
 
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
   pendingImages: new Map(),

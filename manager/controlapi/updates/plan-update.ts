@@ -12,7 +12,7 @@ import { updatedServices, type TagGroup, type TagMember } from '../../releases/u
 import { isStopped } from '../../store/replicas.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { LookedUpProject } from '../limits/project.ts';
+import type { LookedUpProject } from '../../access/stack-tokens/project.ts';
 import { jobsOf } from '../stacks/plan-checkpoint.ts';
 import { withImage } from '../stacks/plan-images.ts';
 import type { Goal, PlanContext, Planned } from '../stacks/plan.ts';

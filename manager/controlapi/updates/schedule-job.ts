@@ -45,9 +45,9 @@ import {
 import { watchedGroups, type TagGroup } from '../../releases/updates/tags.ts';
 import { fetchRequestOf } from '../../specs/image-fetch.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
-import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
+import { authorizeRemoval, authorizeSpec } from '../../access/roles/operator-services.ts';
 import { stalePlan } from '../stacks/staging.ts';
-import { tokenView } from '../tokens/api-token.ts';
+import { tokenView } from '../../access/tokens/api-token.ts';
 import { compareBuilds, whyOneWay } from './compare-images.ts';
 import { findNewerTags } from './list-tags.ts';
 import type { Move } from './plan-update.ts';

@@ -24,7 +24,7 @@ import type { SubmitParts } from '../../proposer/submit.ts';
 import { freshView } from '../fresh-view.ts';
 import { marksOf } from './history-marks.ts';
 import { measured, mergeHistory } from './merge-history.ts';
-import { viewFor } from '../scope/scoped-view.ts';
+import { viewFor } from '../../access/scope/scoped-view.ts';
 
 /** Time that a request waits for each node. The nodes answer from memory. */
 const answerMs = 2_000;

@@ -22,7 +22,7 @@ import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
 import type { SubmitParts } from '../../proposer/submit.ts';
-import { viewFor } from '../scope/scoped-view.ts';
+import { viewFor } from '../../access/scope/scoped-view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { diskViews } from './disk-views.ts';
 

@@ -1,7 +1,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { invalid } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
-import { isInScope } from '../../../common/pure/stack-scope.ts';
+import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { checkVariables, isSetName } from '../../../common/pure/variables.ts';
 import { newVariableSet, newVariableSetSpec, Table } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
@@ -16,7 +16,7 @@ import { submitChange, type Change, type SubmitParts } from '../../proposer/subm
 import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
-import { requireStack } from '../limits/refusal.ts';
+import { requireStack } from '../../access/scope/refusal.ts';
 import { randomValues, requireUnused } from './generate.ts';
 import { storedFor, variableStates, type Hasher } from './stored.ts';
 

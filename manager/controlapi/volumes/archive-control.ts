@@ -25,7 +25,7 @@ import type { CaParts } from '../cluster/ca-update.ts';
 import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { earlierImport, exportNode, importNode, perNodeWarnings } from './archive-plan.ts';
 import { stacksOfVolume } from '../../releases/owners.ts';
-import { checkMayFill } from '../limits/volumes.ts';
+import { checkMayFill } from '../../access/scope/volumes.ts';
 import { restoredPair } from '../../volumes/backup/pair-restore.ts';
 import { deadlines } from '../../deadlines.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';

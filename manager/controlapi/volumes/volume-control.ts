@@ -30,10 +30,10 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import { ownsVolume } from '../../releases/owners.ts';
 import { freshView } from '../fresh-view.ts';
-import { foreignNameMask } from '../limits/masks.ts';
-import { withMasked } from '../scope/scoped-releases.ts';
-import { volumeProblemsFor, withOwnServices } from '../scope/scoped-reports.ts';
-import { viewFor } from '../scope/scoped-view.ts';
+import { foreignNameMask } from '../../access/scope/masks.ts';
+import { withMasked } from '../../access/stack-tokens/scoped-releases.ts';
+import { volumeProblemsFor, withOwnServices } from '../../access/stack-tokens/scoped-reports.ts';
+import { viewFor } from '../../access/scope/scoped-view.ts';
 import { cancelChange } from './cancel.ts';
 
 /** The use cases of `shoal volume` that neither move nor back up data. */

@@ -1,5 +1,5 @@
 // The change sets with which a release writes and restores one service.
-import { isApiRole } from '../../../common/pure/api-roles.ts';
+import { isApiRole } from '../../../common/pure/access/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { invariant } from '../../../common/pure/invariant.ts';

@@ -1,5 +1,5 @@
 import { backoffMs } from '../../../common/pure/backoff.ts';
-import { withoutOutput } from '../../../common/pure/private-text.ts';
+import { withoutOutput } from '../../../common/pure/access/private-text.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';

@@ -32,7 +32,7 @@ import {
   standbyFindings,
 } from './standbys.ts';
 import { volumeFindings } from './volumes.ts';
-import { outputIn } from '../../../common/pure/private-text.ts';
+import { outputIn } from '../../../common/pure/access/private-text.ts';
 import { frozenFindings } from './frozen-containers.ts';
 import { groupFindings } from './groups.ts';
 import { previewFindings } from './previews.ts';

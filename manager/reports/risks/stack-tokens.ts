@@ -1,7 +1,7 @@
 // Where a stack token reaches beyond its stacks without a grant, through what an admin has deployed or an earlier release has stored.
 import { AddressRanges } from '../../../common/pure/address-ranges.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { isGranted, isInScope, type GrantKind } from '../../../common/pure/stack-scope.ts';
+import { isGranted, isInScope, type GrantKind } from '../../../common/pure/access/stack-scope.ts';
 import { portProtocolName, type ApiTokenSpec, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';

@@ -10,7 +10,7 @@ import { incidentEntries } from './incident-entries.ts';
 import { History } from './history.ts';
 import { parseLines, type TimelineRecord } from './records.ts';
 import { taskSentence, type TaskClause } from './task-sentences.ts';
-import { isInScope, type StackScope } from '../../../common/pure/stack-scope.ts';
+import { isInScope, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 
 export interface TimelineSelection {
   /**

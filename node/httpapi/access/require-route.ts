@@ -1,8 +1,8 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { isInScope, type StackScope } from '../../../common/pure/stack-scope.ts';
+import { isInScope, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import type { Call, Route } from '../call.ts';
 import type { Caller } from '../http.ts';
-import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
+import { requireRole } from '../../../manager/access/roles/require-role.ts';
 import { stackRules } from './stack-routes.ts';
 
 /**

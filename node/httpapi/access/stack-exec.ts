@@ -7,8 +7,8 @@ import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call } from '../call.ts';
 import { encodeText } from '../reply.ts';
-import { authorizeSpec } from '../../../manager/controlapi/access/operator-services.ts';
-import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
+import { authorizeSpec } from '../../../manager/access/roles/operator-services.ts';
+import { requireRole } from '../../../manager/access/roles/require-role.ts';
 
 const execFields = [
   'AttachStdin',

@@ -1,5 +1,5 @@
 // The routes that a stack token may call. Every other route is closed to it, and so is a new one until it is listed here.
-import type { ApiRole } from '../../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
 
 export interface StackRule {
   /**

@@ -1,4 +1,4 @@
-import type { ApiRole } from '../../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
 import type { Route } from '../call.ts';
 
 /** The name of the stream handler that serves these operations. See `proto/containers.proto`. */

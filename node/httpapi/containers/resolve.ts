@@ -1,7 +1,7 @@
 import type { TaskContainer, TaskContainerApi } from '../../../proto/ports/task-container-api.ts';
 import { attempt, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import type { StackScope } from '../../../common/pure/stack-scope.ts';
+import type { StackScope } from '../../../common/pure/access/stack-scope.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
 import type { Call } from '../call.ts';
 import { readEngine } from '../engine-calls.ts';

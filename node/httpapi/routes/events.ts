@@ -1,5 +1,5 @@
 import { invalid } from '../../../common/pure/errors.ts';
-import { isInScope } from '../../../common/pure/stack-scope.ts';
+import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import type { ClusterEvent, Filters } from '../../../proto/ports/cluster-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { unlessCode } from '../../../common/run/failures.ts';

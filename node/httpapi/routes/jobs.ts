@@ -1,5 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { authorizeRun } from '../../../manager/controlapi/access/operator-services.ts';
+import { authorizeRun } from '../../../manager/access/roles/operator-services.ts';
 import type { Route } from '../call.ts';
 import type { ListReplies } from '../list-reply.ts';
 import type { ApiParts } from '../parts.ts';

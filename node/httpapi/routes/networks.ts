@@ -3,7 +3,7 @@ import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kin
 import { decodeUtf8 } from '../../../common/pure/utf8.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
-import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
+import { requireRole } from '../../../manager/access/roles/require-role.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';
 import { decodeJson, type EngineCalls, relayAnswer } from '../engine-calls.ts';

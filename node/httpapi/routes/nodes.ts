@@ -5,7 +5,7 @@ import type { NodeSpec } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { deadlines } from '../../deadlines.ts';
 import { readNodeSpec, writeNode } from '../shapes/node.ts';
-import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
+import { requireRole } from '../../../manager/access/roles/require-role.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
 import type { ListReplies } from '../list-reply.ts';

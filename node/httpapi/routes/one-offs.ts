@@ -1,7 +1,7 @@
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { Project, ReleaseCaller, StackApi } from '../../../proto/ports/stack-api.ts';
-import { authorizeRemoval } from '../../../manager/controlapi/access/operator-services.ts';
+import { authorizeRemoval } from '../../../manager/access/roles/operator-services.ts';
 import { authorizeEntry } from '../access/stack-exec.ts';
 import type { Call, Route } from '../call.ts';
 import { askNode } from '../containers/node-request.ts';

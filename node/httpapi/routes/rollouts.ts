@@ -1,4 +1,4 @@
-import { authorizeRun } from '../../../manager/controlapi/access/operator-services.ts';
+import { authorizeRun } from '../../../manager/access/roles/operator-services.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { shoalRoute } from '../shoal-route.ts';

@@ -17,7 +17,7 @@ import {
   authorizeRemoval,
   authorizeSpec,
   authorizeUpdate,
-} from '../../../manager/controlapi/access/operator-services.ts';
+} from '../../../manager/access/roles/operator-services.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';

@@ -7,8 +7,8 @@ import { hideInSpec, seesValues } from '../access/hidden-values.ts';
 import {
   authorizeRemoval,
   authorizeSpec,
-} from '../../../manager/controlapi/access/operator-services.ts';
-import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
+} from '../../../manager/access/roles/operator-services.ts';
+import { requireRole } from '../../../manager/access/roles/require-role.ts';
 import type { Call, Route } from '../call.ts';
 import { errorReply } from '../errors.ts';
 import { filterParameters, searchLogs } from '../log-search.ts';

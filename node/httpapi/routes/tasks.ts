@@ -1,4 +1,4 @@
-import type { ApiRole } from '../../../common/pure/api-roles.ts';
+import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
 import type {
   ClusterApi,
   NetworkView,

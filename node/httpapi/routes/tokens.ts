@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
+import { apiRoles, isApiRole } from '../../../common/pure/access/api-roles.ts';
 import { invalid } from '../../../common/pure/errors.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { TokenRequest, TokenView } from '../../../proto/ports/token-api.ts';

@@ -3,7 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { maxTreeBytes } from '../../../common/pure/file-tree.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { Semaphore } from '../../../common/run/semaphore.ts';
-import { authorizeSeed } from '../../../manager/controlapi/access/operator-services.ts';
+import { authorizeSeed } from '../../../manager/access/roles/operator-services.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { shoalRoute, type ShoalCall } from '../shoal-route.ts';

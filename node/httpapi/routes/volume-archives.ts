@@ -1,7 +1,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ImportQuery, VolumeImport } from '../../../proto/http/volume-archives.ts';
-import { authorizeSeed } from '../../../manager/controlapi/access/operator-services.ts';
-import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
+import { authorizeSeed } from '../../../manager/access/roles/operator-services.ts';
+import { requireRole } from '../../../manager/access/roles/require-role.ts';
 import type { Route } from '../call.ts';
 import type { Request, Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';

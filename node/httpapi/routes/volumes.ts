@@ -4,7 +4,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
 import type { VolumeChange } from '../../../proto/http/volumes.ts';
-import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
+import { requireRole } from '../../../manager/access/roles/require-role.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { flagParameter, type Query } from '../query.ts';

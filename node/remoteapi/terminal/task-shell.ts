@@ -8,7 +8,7 @@ import { awaitWithin, withDeadline } from '../../../common/run/deadline.ts';
 import type { JsonObject } from '../../../common/pure/json.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
 import type { TerminalEnd, TerminalSize } from '../../../proto/http/terminal.ts';
-import { requireRole } from '../../../manager/controlapi/access/require-role.ts';
+import { requireRole } from '../../../manager/access/roles/require-role.ts';
 import { joinExecId, splitExecId } from '../../httpapi/containers/exec-id.ts';
 import { containerOperations, type OperationName } from '../../httpapi/containers/operations.ts';
 import { requireReachable } from '../../httpapi/containers/resolve.ts';

@@ -1,5 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { commandOpening, type CommandOutcome } from '../../../common/pure/private-text.ts';
+import { commandOpening, type CommandOutcome } from '../../../common/pure/access/private-text.ts';
 
 /** The error of a user's command in a task. Its output ends the message. The field has only its length, because fields are logged. */
 export function commandError(

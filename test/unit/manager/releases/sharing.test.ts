@@ -2,14 +2,14 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { withInheritedMounts } from '../../../../cli/compose/translate/sharing.ts';
-import { withoutOutput } from '../../../../common/pure/private-text.ts';
+import { withoutOutput } from '../../../../common/pure/access/private-text.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import { taskView } from '../../../../manager/controlapi/tasks/task-view.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { slotsBoundTo, tasksMounting } from '../../../../manager/volumes/rules/users.ts';
 import { serviceFor } from '../../../../node/httpapi/access/hidden-values.ts';
-import { authorizeSpec } from '../../../../manager/controlapi/access/operator-services.ts';
+import { authorizeSpec } from '../../../../manager/access/roles/operator-services.ts';
 import { containerBody, hookBody } from '../../../../worker/executor/docker/container-body.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';

@@ -9,16 +9,16 @@ import {
   releaseStatusFor,
   stackFor,
   timelineFor,
-} from '../../../../manager/controlapi/scope/scoped-releases.ts';
+} from '../../../../manager/access/stack-tokens/scoped-releases.ts';
 import {
   problemsFor,
   volumeProblemsFor,
-} from '../../../../manager/controlapi/scope/scoped-reports.ts';
-import { createTokenChange } from '../../../../manager/controlapi/tokens/api-token.ts';
-import { checkScope } from '../../../../manager/controlapi/tokens/token-scope.ts';
+} from '../../../../manager/access/stack-tokens/scoped-reports.ts';
+import { createTokenChange } from '../../../../manager/access/tokens/api-token.ts';
+import { checkScope } from '../../../../manager/access/tokens/token-scope.ts';
 import { TreeControl } from '../../../../manager/controlapi/trees/tree-control.ts';
 import { uploadChange } from '../../../../manager/trees/tree-changes.ts';
-import { authorizeSpec } from '../../../../manager/controlapi/access/operator-services.ts';
+import { authorizeSpec } from '../../../../manager/access/roles/operator-services.ts';
 import {
   newHostListener,
   newHostNetwork,

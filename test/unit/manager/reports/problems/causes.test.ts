@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { createOp } from '../../../../../manager/store/ops.ts';
 import { updateClusterChange } from '../../../../../manager/controlapi/cluster/cluster.ts';
-import { problemsFor } from '../../../../../manager/controlapi/scope/scoped-reports.ts';
+import { problemsFor } from '../../../../../manager/access/stack-tokens/scoped-reports.ts';
 import { newSecret, NodeState, TaskState } from '../../../../../proto/gen/objects.ts';
 import { newClusterSpec, newSecretSpec, NodeAvailability } from '../../../../../proto/gen/specs.ts';
 import { groupProblems } from '../../../../../proto/http/problem-groups.ts';

@@ -1,7 +1,7 @@
 // How the store keeps crashes, kills and problems. test/sim/incidents.test.ts follows them from the engine.
 import { expect, onTestFinished, test } from 'vitest';
 
-import { viewFor } from '../../../../../manager/controlapi/scope/scoped-view.ts';
+import { viewFor } from '../../../../../manager/access/scope/scoped-view.ts';
 import { purgeLogs } from '../../../../../manager/controlapi/stacks/purge-logs.ts';
 import { marksOf } from '../../../../../manager/controlapi/usage/history-marks.ts';
 import { ProblemRecorder } from '../../../../../manager/reports/notify/problem-recorder.ts';

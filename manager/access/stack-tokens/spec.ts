@@ -1,0 +1,83 @@
+// Everything that limits one spec of a stack token.
+import { attempt, isShoalError } from '../../../common/pure/errors.ts';
+import { filesLabel } from '../../../common/pure/labels.ts';
+import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
+import { isGranted } from '../../../common/pure/access/stack-scope.ts';
+import { parseTreeReferences } from '../../../common/pure/tree-mounts.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { mayUseTree, ownsVolume } from '../../releases/owners.ts';
+import { isReporting } from '../../volumes/rules/copies.ts';
+import { nodesAsked, nodesWithImage, type Nodes } from '../../controlapi/stacks/local-images.ts';
+import { askNodes } from '../../controlapi/volumes/survey.ts';
+import { addressRefusals } from './addresses.ts';
+import { foreignImage, imageRefusals, needsRegistry } from './images.ts';
+import { identityRefusals } from './names.ts';
+import { listenerRefusals, portRefusals } from './ports.ts';
+import { proxyRefusals } from './proxies.ts';
+import { fileRefusals, referenceRefusals, shareRefusals, type RequestLimit } from './references.ts';
+import type { Refusal } from '../scope/refusal.ts';
+import { trafficRefusals } from './traffic.ts';
+import { foreignVolume, namedVolumes } from '../scope/volumes.ts';
+
+/** The refusals that follow from the store. The spec may be a client's or an admitted one. */
+export function specRefusals(limit: RequestLimit, spec: ServiceSpec): Refusal[] {
+  return [
+    identityRefusals,
+    imageRefusals,
+    referenceRefusals,
+    shareRefusals,
+    trafficRefusals,
+    portRefusals,
+    addressRefusals,
+    proxyRefusals,
+    labelRefusals,
+    treeRefusals,
+  ].flatMap((check) => check(limit, spec));
+}
+
+function labelRefusals(limit: RequestLimit, { labels }: ServiceSpec): Refusal[] {
+  return routeSecretsIn(labels).flatMap(({ label, name }) =>
+    fileRefusals(limit, 'secret', name, label),
+  );
+}
+
+function treeRefusals({ view, scope, brings }: RequestLimit, spec: ServiceSpec): Refusal[] {
+  const label = spec.task?.container?.labels.get(filesLabel) ?? spec.labels.get(filesLabel) ?? '';
+  const trees = attempt(() => parseTreeReferences(label));
+  return (isShoalError(trees) ? [] : trees)
+    .filter(({ hash }) => !brings?.has(`tree:${hash}`) && !mayUseTree(view, scope, hash))
+    .map(({ hash }) => ({ key: 'volumes', text: `the file tree ${hash} has not been uploaded` }));
+}
+
+/** The refusals for what only the nodes know: a volume that none has reported, an image that was never pushed, and a port in use. */
+export async function engineRefusals(
+  limit: RequestLimit,
+  nodes: Nodes,
+  spec: ServiceSpec,
+  isImageConfirmed: boolean = false,
+): Promise<Refusal[]> {
+  const { view, scope } = limit;
+  const reporting = view.nodes().filter(isReporting);
+  const names = namedVolumes(spec).filter(
+    (name) => !ownsVolume(view, scope, name) && !isGranted(scope, 'volume', name),
+  );
+  const answers = await askNodes(
+    nodes,
+    names.length > 0 ? reporting : [],
+    { names, measure: false },
+    nodes.signal,
+  );
+  const found = [...answers.values()].flatMap((answer) =>
+    typeof answer === 'string' ? [] : answer,
+  );
+  const { image = '' } = spec.task?.container ?? {};
+  const mayBeLocal =
+    !isImageConfirmed &&
+    needsRegistry(limit, image) &&
+    (reporting.length > nodesAsked || (await nodesWithImage(nodes, reporting, image)).length > 0);
+  return [
+    ...names.filter((name) => found.some(({ copy }) => copy?.name === name)).map(foreignVolume),
+    ...(mayBeLocal ? [foreignImage(image)] : []),
+    ...(await listenerRefusals(limit, nodes, spec)),
+  ];
+}
