@@ -31,7 +31,7 @@ import { Dispatcher } from './agents/dispatcher/dispatcher.ts';
 import { TrafficExchange } from './agents/dispatcher/traffic-exchange.ts';
 import { RouteCertificates } from './https/route-certificates.ts';
 import type { Jobs, Subscribe } from './leader/jobs.ts';
-import { LogBroker } from './agents/logbroker/log-broker.ts';
+import { LogBroker } from './logs/broker/log-broker.ts';
 import { ControlLoop } from './loop/control-loop.ts';
 import { loopMetrics } from './loop/metrics.ts';
 import { ConsistencyCheck } from './membership/consistency-check.ts';

@@ -41,8 +41,8 @@ import { explainService } from '../reports/explain/explain-service.ts';
 import { storedUnlockKey, type UnlockKeySync } from '../ca/unlock-key.ts';
 import type { CallBroker } from '../agents/calls/call-broker.ts';
 import type { RouteCertificates } from '../https/route-certificates.ts';
-import type { LogBroker } from '../agents/logbroker/log-broker.ts';
-import { keptQuery, logRequest, withKept } from './services/log-target.ts';
+import type { LogBroker } from '../logs/broker/log-broker.ts';
+import { keptQuery, logRequest, withKept } from '../logs/log-target.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreView } from '../store/view.ts';
 import type { LocationGuard } from '../volumes/backup/location-guard.ts';
@@ -116,9 +116,9 @@ import { checkDataFits } from './volumes/standby-fit.ts';
 import { timelineFor } from '../access/stack-tokens/scoped-releases.ts';
 import { keepMachineChange } from './nodes/keep-machine.ts';
 import { VariableControl } from './variables/variable-control.ts';
-import { logGaps } from './services/log-gaps.ts';
+import { logGaps } from '../logs/log-gaps.ts';
 import { checkVersionStep } from './services/version-step.ts';
-import { surveyKeptLogs, type KeptQuery, type KeptSurvey } from './services/kept-logs.ts';
+import { surveyKeptLogs, type KeptQuery, type KeptSurvey } from '../logs/kept-logs.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {

@@ -19,7 +19,7 @@ import {
   nodesHandlers,
 } from '../../proto/rpc/managers.ts';
 import type { JoinService } from '../ca/join-service.ts';
-import type { LogBroker } from '../agents/logbroker/log-broker.ts';
+import type { LogBroker } from '../logs/broker/log-broker.ts';
 import type { DropReason, ForwardedOutcome } from '../proposer/port.ts';
 import type { Proposer } from '../proposer/proposer.ts';
 import type { MachineGate } from '../agents/dispatcher/machine-gate.ts';

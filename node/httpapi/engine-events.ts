@@ -5,7 +5,7 @@ import { type EngineAnswer, type EngineCalls, relayAnswer } from './engine-calls
 import type { EngineResponse } from './engine-port.ts';
 import type { Response } from './http.ts';
 import type { Source } from './merge-streams.ts';
-import { wholeLines } from './whole-lines.ts';
+import { wholeLines } from './logs/whole-lines.ts';
 import { apiEngineMs } from './limits.ts';
 
 /** The time range of an `/events` request, in milliseconds since the Unix epoch. */

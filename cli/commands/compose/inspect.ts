@@ -8,7 +8,7 @@ import { printable, printableLines } from '../../render/text.ts';
 import { type NodeView, readService, type TaskView } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
 import { askList, isNotFound, listNodes, listTasks } from '../resources.ts';
-import { runStackLogs, type ServiceLogsFlags } from '../service/logs.ts';
+import { runStackLogs, type ServiceLogsFlags } from '../logs/logs.ts';
 import { portsText } from '../service/render/service-list.ts';
 import { callRoute } from '../shoal-api.ts';
 import { findStack, type ProjectArgs, deployedOf, type StackService } from './find-stack.ts';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 
 import type { InspectFlags } from '../inspect.ts';
 import type { ServiceCreateFlags } from './create.ts';
-import type { ServiceLogsFlags } from './logs.ts';
+import type { ServiceLogsFlags } from '../logs/logs.ts';
 import type { ListFlags } from './ls.ts';
 import type { ServicePsFlags } from './ps.ts';
 import type { ServiceRollbackFlags, ServiceUpdateFlags } from './update.ts';
@@ -104,7 +104,7 @@ function addLogs(service: Command, run: RunBody): void {
     .description('show the logs of a service or task')
     .argument('<service|task>', 'name or id')
     .action(async (target: string, flags: ServiceLogsFlags) => {
-      const { runServiceLogs } = await import('./logs.ts');
+      const { runServiceLogs } = await import('../logs/logs.ts');
       await run((context, signal) => runServiceLogs(context, { target, flags }, signal));
     });
 }

@@ -7,7 +7,7 @@ import { CliError, type CommandContext, exitCodes } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import type { Phase } from '../phase-timer.ts';
 import { getObject, isNotFound } from '../resources.ts';
-import { runServiceLogs } from '../service/logs.ts';
+import { runServiceLogs } from '../logs/logs.ts';
 import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
 import { checkpointText } from './render/checkpoints.ts';

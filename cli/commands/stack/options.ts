@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 
 import type { OutputFlags } from '../context.ts';
-import type { ServiceLogsFlags } from '../service/logs.ts';
+import type { ServiceLogsFlags } from '../logs/logs.ts';
 import type { ServicePsFlags } from '../service/ps.ts';
 import type { MaintenanceFlags } from './maintenance.ts';
 import type { DeployFlags } from './deploy.ts';
@@ -128,7 +128,7 @@ function addReadVerbs(stack: Command, run: RunBody): void {
     .option('--grep <text>', 'only lines that contain this plain text, in any case')
     .option('--release <number>', 'only lines of this release, as "stack history" numbers them')
     .action(async (name: string, services: string[], flags: ServiceLogsFlags) => {
-      const { runStackLogs } = await import('../service/logs.ts');
+      const { runStackLogs } = await import('../logs/logs.ts');
       await run((context, signal) => runStackLogs(context, { name, services, flags }, signal));
     });
   stack

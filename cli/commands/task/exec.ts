@@ -1,6 +1,6 @@
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { LogFrames } from '../../../common/pure/log-frames.ts';
+import { LogFrames } from '../../../common/pure/logs/log-frames.ts';
 import type { Service } from '../../../proto/http/docker-objects.ts';
 import type { Created, Exec } from '../../../proto/http/docker-responses.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { ExecResult } from '../../ports/engine-api.ts';
-import { LogFrames } from '../../pure/log-frames.ts';
+import { LogFrames } from '../../pure/logs/log-frames.ts';
 import { member } from './parse.ts';
 
 const pollMs = 100;

@@ -2,7 +2,7 @@ import type { ContainerLogLine } from '../../ports/engine-api.ts';
 import { concatBytes } from '../../pure/bytes.ts';
 import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
-import { type LogFrame, LogFrames } from '../../pure/log-frames.ts';
+import { type LogFrame, LogFrames } from '../../pure/logs/log-frames.ts';
 
 const space = 0x20;
 const newline = 0x0a;

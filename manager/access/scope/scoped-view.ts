@@ -10,7 +10,7 @@ import { type RowIn, TableView } from '../../store/table-view.ts';
 import type { AnyRow, ListedTable, RowOf, StoredTable } from '../../store/tables.ts';
 import type { ClaimKey, StoreView } from '../../store/view.ts';
 import { foreignNameMask } from './masks.ts';
-import { isPurgedIncident } from '../../controlapi/stacks/purge-logs.ts';
+import { isPurgedIncident } from '../../logs/rules/purge-logs.ts';
 
 /**
  * The store as a caller may see it. For a stack token, the objects of other stacks do not exist, so no list, filter or id prefix finds them.

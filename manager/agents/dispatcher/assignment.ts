@@ -24,7 +24,7 @@ import { volumesToSeed, assignedVolumes } from '../../volumes/rules/assigned.ts'
 import { withPin } from '../../specs/image-pin.ts';
 import { keepsImage } from '../../lifecycle/image-holders.ts';
 import { startOrderOf } from './start-order.ts';
-import { logKeepingOf } from './log-keeping.ts';
+import { logKeepingOf } from '../../logs/rules/log-keeping.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.

@@ -13,7 +13,7 @@ import { registryNeededBy } from './task-login.ts';
 import { tasksWithNewStop, changesInPlace } from './in-place.ts';
 import { tasksWithNewHome } from '../../volumes/rules/assigned.ts';
 import { tasksWithNewOrder } from './start-order.ts';
-import { tasksWithNewKeeping } from './log-keeping.ts';
+import { tasksWithNewKeeping } from '../../logs/rules/log-keeping.ts';
 import { tasksWithNewFileDeploy } from '../../releases/file-conflicts.ts';
 
 /**

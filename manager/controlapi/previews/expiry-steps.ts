@@ -15,7 +15,7 @@ import { endMaintenance } from '../routes/maintenance.ts';
 import { removeServiceChange } from '../services/service.ts';
 import { nextCleanup } from '../stacks/cleanup.ts';
 import { putMemory, stagingChange } from '../stacks/staging.ts';
-import { purgeLogs } from '../stacks/purge-logs.ts';
+import { purgeLogs } from '../../logs/rules/purge-logs.ts';
 
 export interface PreviewState {
   readonly view: StoreView;

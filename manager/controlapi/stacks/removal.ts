@@ -51,7 +51,7 @@ import {
 } from '../../volumes/rules/changes.ts';
 import { admitted } from './busy.ts';
 import { keptObjectOps } from './kept-objects.ts';
-import { purgeLogs } from './purge-logs.ts';
+import { purgeLogs } from '../../logs/rules/purge-logs.ts';
 import { endMaintenance } from '../routes/maintenance.ts';
 import { maintenanceOf } from '../../specs/routes.ts';
 import { restrictsAccess, routesOf } from '../../../common/pure/service-routes.ts';

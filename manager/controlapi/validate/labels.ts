@@ -16,7 +16,7 @@ import { isStopped } from '../../store/replicas.ts';
 import { plainLabel } from '../../../common/pure/route-names.ts';
 import { keepsLabels } from './dormant-labels.ts';
 import { stopTimeoutOf } from '../../specs/stopped.ts';
-import { retentionParsers } from '../../../common/pure/log-retention.ts';
+import { retentionParsers } from '../../../common/pure/logs/log-retention.ts';
 
 /**
  * Validates the labels that have no parser of their own. An unchanged label passes, because an

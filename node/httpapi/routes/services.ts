@@ -23,7 +23,7 @@ import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
 import { type ImagePinning, resolvesImage } from '../image-pinning.ts';
 import type { ListReplies } from '../list-reply.ts';
-import { logReply } from '../log-stream.ts';
+import { logReply } from '../logs/log-stream.ts';
 import type { ApiParts } from '../parts.ts';
 import { booleanParameter, filtersParameter, versionParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';

@@ -11,8 +11,8 @@ import {
 import { requireRole } from '../../../manager/access/roles/require-role.ts';
 import type { Call, Route } from '../call.ts';
 import { errorReply } from '../errors.ts';
-import { filterParameters, searchLogs } from '../log-search.ts';
-import { logReply } from '../log-stream.ts';
+import { filterParameters, searchLogs } from '../logs/log-search.ts';
+import { logReply } from '../logs/log-stream.ts';
 import type { ApiParts } from '../parts.ts';
 import { booleanParameter, type Query } from '../query.ts';
 import type { RegistryLookups } from '../registry-lookups.ts';
@@ -24,7 +24,7 @@ import { oneOffRoutes } from './one-offs.ts';
 import { deadlines } from '../../deadlines.ts';
 import { updateRoutes } from './updates.ts';
 import { flagOf } from './volumes.ts';
-import { logSubjects } from '../log-subjects.ts';
+import { logSubjects } from '../logs/log-subjects.ts';
 
 /** A plan waits for registries, and a removal for tasks to stop. The CLI waits a little longer. */
 const slow = { deadlineMs: deadlines.longRequestMs };

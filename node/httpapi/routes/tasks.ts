@@ -13,7 +13,7 @@ import { checkLabelFilters, hideInTask, seesValues } from '../access/hidden-valu
 import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
 import type { ListReplies } from '../list-reply.ts';
-import { logReply } from '../log-stream.ts';
+import { logReply } from '../logs/log-stream.ts';
 import { RateLimiter } from '../rate-limiter.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, withFilterValues } from '../query.ts';

@@ -8,8 +8,8 @@ import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import type { MemoryRpcChannel } from '../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { RemoteSessions } from '../../../manager/agents/dispatcher/remote-sessions.ts';
-import { LogBroker } from '../../../manager/agents/logbroker/log-broker.ts';
-import type { LogTarget } from '../../../manager/agents/logbroker/log-reader.ts';
+import { LogBroker } from '../../../manager/logs/broker/log-broker.ts';
+import type { LogTarget } from '../../../manager/logs/broker/log-reader.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { deleteOp } from '../../../manager/store/ops.ts';
 import {

@@ -25,7 +25,7 @@ import { releaseMs, type Outcome, type Session } from '../../walk/cluster.ts';
 import type { World } from '../world.ts';
 import { runJobRun } from '../../../cli/commands/job/jobs.ts';
 import { projectPorts } from './laptop.ts';
-import { runServiceLogs, runStackLogs } from '../../../cli/commands/service/logs.ts';
+import { runServiceLogs, runStackLogs } from '../../../cli/commands/logs/logs.ts';
 
 /** A shorter pause between two polls would cost steps, and show nothing more. */
 const pauseMsMin = 700;

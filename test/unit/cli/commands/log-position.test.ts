@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { LogPosition } from '../../../../cli/commands/service/log-position.ts';
+import { LogPosition } from '../../../../cli/commands/logs/log-position.ts';
 
 const line = (task: string, second: number) => ({
   time: `1970-01-01T00:00:${second}.000000000Z`,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { DaemonError } from '../../../../cli/commands/context.ts';
-import { runStackLogs } from '../../../../cli/commands/service/logs.ts';
+import { runStackLogs } from '../../../../cli/commands/logs/logs.ts';
 import { incompleteLogs } from '../../../../node/httpapi/errors.ts';
 
 test('an incomplete log ends with a plain sentence, which names a node by its host name', async () => {

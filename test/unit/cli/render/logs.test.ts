@@ -5,7 +5,7 @@ import {
   detailsText,
   parseLogLine,
   sourceOf,
-} from '../../../../cli/commands/service/render/log-line.ts';
+} from '../../../../cli/commands/logs/render/log-line.ts';
 import { printableLog } from '../../../../cli/render/text.ts';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();

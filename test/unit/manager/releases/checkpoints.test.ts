@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { renderPlan, renderReleases } from '../../../../cli/commands/stack/render/stacks.ts';
 import { translateProject } from '../../../../cli/compose/translate/translate.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { logRequest } from '../../../../manager/controlapi/services/log-target.ts';
+import { logRequest } from '../../../../manager/logs/log-target.ts';
 import { CheckpointKeeper } from '../../../../manager/releases/driver/checkpoint-keeper.ts';
 import { putReleases } from '../../../../manager/specs/stack.ts';
 import { putHome, putOperation } from '../../../../manager/volumes/rules/changes.ts';

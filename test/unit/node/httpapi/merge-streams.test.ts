@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { mergeStreams, type Source } from '../../../../node/httpapi/merge-streams.ts';
-import { wholeLines } from '../../../../node/httpapi/whole-lines.ts';
+import { wholeLines } from '../../../../node/httpapi/logs/whole-lines.ts';
 
 const never = new AbortController().signal;
 

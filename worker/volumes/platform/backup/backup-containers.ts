@@ -9,7 +9,7 @@ import { engineError, type EngineCall } from '../../../../common/platform/engine
 import type { EngineConnection } from '../../../../common/platform/engine/versioned-transport.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import { LogFrames } from '../../../../common/pure/log-frames.ts';
+import { LogFrames } from '../../../../common/pure/logs/log-frames.ts';
 import { commandError } from '../../backup/command-error.ts';
 import type { BackupContainers, LeftoverPause } from '../../backup/port.ts';
 import { explained } from '../file-errors.ts';

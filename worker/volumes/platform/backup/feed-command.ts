@@ -5,7 +5,7 @@ import { parseEngineJson, textOf } from '../../../../common/platform/engine/pars
 import type { EngineConnection } from '../../../../common/platform/engine/versioned-transport.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import { LogFrames } from '../../../../common/pure/log-frames.ts';
+import { LogFrames } from '../../../../common/pure/logs/log-frames.ts';
 import { commandError, loadOutcome } from '../../backup/command-error.ts';
 import type { Feeding } from '../../backup/port.ts';
 

@@ -1,10 +1,10 @@
 // Tests the order of lines from several tasks, of which some are read through another manager.
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { RpcChannel } from '../../../../../common/ports/rpc.ts';
-import { limits } from '../../../../../common/pure/limits.ts';
-import { logNodeMs, maxLogReads } from '../../../../../manager/agents/logbroker/limits.ts';
-import { liveDelayMs } from '../../../../../manager/agents/logbroker/line-merge.ts';
-import { containerOf, LogRig } from '../../../../lib/worker/log-rig.ts';
+import type { RpcChannel } from '../../../../common/ports/rpc.ts';
+import { limits } from '../../../../common/pure/limits.ts';
+import { logNodeMs, maxLogReads } from '../../../../manager/logs/broker/limits.ts';
+import { liveDelayMs } from '../../../../manager/logs/broker/line-merge.ts';
+import { containerOf, LogRig } from '../../../lib/worker/log-rig.ts';
 
 const homes = { a: 'one', b: 'two', c: 'two' };
 let rig: LogRig;

@@ -1,6 +1,6 @@
-import { concatBytes } from '../../common/pure/bytes.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
+import { concatBytes } from '../../../common/pure/bytes.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
 
 const newline = 10;
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
-import { logRequest } from '../../../../../manager/controlapi/services/log-target.ts';
-import { newTaskPlacement, TaskState } from '../../../../../proto/gen/objects.ts';
-import { newServiceSpec } from '../../../../../proto/gen/specs.ts';
-import { containerOf, LogRig } from '../../../../lib/worker/log-rig.ts';
+import { logRequest } from '../../../../manager/logs/log-target.ts';
+import { newTaskPlacement, TaskState } from '../../../../proto/gen/objects.ts';
+import { newServiceSpec } from '../../../../proto/gen/specs.ts';
+import { containerOf, LogRig } from '../../../lib/worker/log-rig.ts';
 
 test.each([
   [[], ['shop_api up', 'shop_db up']],

@@ -1,8 +1,8 @@
 // Searches a stack's logs through the HTTP API, over scripted log messages.
 import { beforeEach, expect, test } from 'vitest';
 
-import { searchLinesMax, searchMs } from '../../../../node/httpapi/log-search.ts';
-import { ApiFixture } from '../../../lib/api-fixture.ts';
+import { searchLinesMax, searchMs } from '../../../../../node/httpapi/logs/log-search.ts';
+import { ApiFixture } from '../../../../lib/api-fixture.ts';
 
 let api: ApiFixture;
 const origin = { serviceId: 's1', taskId: 't1', nodeId: 'n1' };

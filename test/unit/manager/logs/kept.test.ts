@@ -1,15 +1,15 @@
 // The logs of tasks that the store no longer knows.
 import { expect, test } from 'vitest';
 
-import { logKeepingOf } from '../../../../../manager/agents/dispatcher/log-keeping.ts';
-import { maxLogReads } from '../../../../../manager/agents/logbroker/limits.ts';
-import { surveyKeptLogs } from '../../../../../manager/controlapi/services/kept-logs.ts';
-import { purgeLogs } from '../../../../../manager/controlapi/stacks/purge-logs.ts';
-import { keepMsMax } from '../../../../../common/pure/log-retention.ts';
-import { newKeptLog, newKeptLogList } from '../../../../../proto/gen/logs.ts';
-import { Table } from '../../../../../proto/gen/objects.ts';
-import { ReleasesRig } from '../../../../lib/manager/releases-rig.ts';
-import { containerOf, LogRig } from '../../../../lib/worker/log-rig.ts';
+import { logKeepingOf } from '../../../../manager/logs/rules/log-keeping.ts';
+import { maxLogReads } from '../../../../manager/logs/broker/limits.ts';
+import { surveyKeptLogs } from '../../../../manager/logs/kept-logs.ts';
+import { purgeLogs } from '../../../../manager/logs/rules/purge-logs.ts';
+import { keepMsMax } from '../../../../common/pure/logs/log-retention.ts';
+import { newKeptLog, newKeptLogList } from '../../../../proto/gen/logs.ts';
+import { Table } from '../../../../proto/gen/objects.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { containerOf, LogRig } from '../../../lib/worker/log-rig.ts';
 
 test.each([false, true])(
   'more than can be read at once come in order (follow: %s)',

@@ -1,7 +1,7 @@
 // Tests late log messages on a node's old route after it has moved to another manager. No line is
 // duplicated or lost, and no node is reported missing.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { asId } from '../../../../../common/pure/ids.ts';
+import { asId } from '../../../../common/pure/ids.ts';
 import {
   LogSource,
   LogVerdict,
@@ -10,12 +10,12 @@ import {
   newPublishLogsRequest,
   type LogOrder,
   type PublishLogsRequest,
-} from '../../../../../proto/gen/logs.ts';
-import { TaskState } from '../../../../../proto/gen/objects.ts';
-import { logBrokerClient } from '../../../../../proto/rpc/logs.ts';
-import { containerOf, LogRig, type LogManager } from '../../../../lib/worker/log-rig.ts';
-import { logNodeMs } from '../../../../../manager/agents/logbroker/limits.ts';
-import { liveDelayMs } from '../../../../../manager/agents/logbroker/line-merge.ts';
+} from '../../../../proto/gen/logs.ts';
+import { TaskState } from '../../../../proto/gen/objects.ts';
+import { logBrokerClient } from '../../../../proto/rpc/logs.ts';
+import { containerOf, LogRig, type LogManager } from '../../../lib/worker/log-rig.ts';
+import { logNodeMs } from '../../../../manager/logs/broker/limits.ts';
+import { liveDelayMs } from '../../../../manager/logs/broker/line-merge.ts';
 
 let rig: LogRig;
 let second: LogManager;

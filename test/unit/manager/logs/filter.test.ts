@@ -1,9 +1,9 @@
 // Filters logs by text and end time.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { decodeUtf8 } from '../../../../../common/pure/utf8.ts';
-import { liveDelayMs } from '../../../../../manager/agents/logbroker/line-merge.ts';
-import { containerOf, LogRig } from '../../../../lib/worker/log-rig.ts';
+import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { liveDelayMs } from '../../../../manager/logs/broker/line-merge.ts';
+import { containerOf, LogRig } from '../../../lib/worker/log-rig.ts';
 
 let rig: LogRig;
 /** The lines that each node has sent to the manager. */

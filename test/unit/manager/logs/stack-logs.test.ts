@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { logGaps } from '../../../../manager/controlapi/services/log-gaps.ts';
-import { logRequest } from '../../../../manager/controlapi/services/log-target.ts';
+import { logGaps } from '../../../../manager/logs/log-gaps.ts';
+import { logRequest } from '../../../../manager/logs/log-target.ts';
 import { newKeptLog } from '../../../../proto/gen/logs.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 

@@ -1,7 +1,7 @@
-import { ShoalError } from '../../common/pure/errors.ts';
-import { unlessCode } from '../../common/run/failures.ts';
-import type { ClusterApi } from '../../proto/ports/cluster-api.ts';
-import type { Call } from './call.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
+import type { Call } from '../call.ts';
 
 interface LogSubjects {
   /** The short names of the chosen services that exist, by their ids. */

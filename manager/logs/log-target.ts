@@ -1,5 +1,5 @@
-import type { LogOptions, LogSelector } from '../../../proto/ports/cluster-api.ts';
-import type { KeptTask, LogTarget } from '../../agents/logbroker/log-reader.ts';
+import type { LogOptions, LogSelector } from '../../proto/ports/cluster-api.ts';
+import type { KeptTask, LogTarget } from './broker/log-reader.ts';
 import {
   allReleases,
   shortName,
@@ -8,17 +8,17 @@ import {
   isMember,
   servicesOfStack,
   tasksOfRemoved,
-} from '../../specs/stack.ts';
-import { isDown } from '../../store/node-status.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import type { ServiceRow, TaskRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
-import { findTask } from '../tasks/task.ts';
-import { findService } from './service.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
-import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
+} from '../specs/stack.ts';
+import { isDown } from '../store/node-status.ts';
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { findTask } from '../controlapi/tasks/task.ts';
+import { findService } from '../controlapi/services/service.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
+import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { ReleaseState, Table } from '../../proto/gen/objects.ts';
+import { isSameVersion } from '../specs/same-container.ts';
 import type { KeptQuery } from './kept-logs.ts';
 
 export interface LogRequest {

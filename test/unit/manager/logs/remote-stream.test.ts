@@ -1,21 +1,21 @@
 // Tests logs relayed by a scripted manager: batches still in flight for an earlier subscription to
 // the same log are ignored.
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { asId } from '../../../../../common/pure/ids.ts';
-import { TaskGroup } from '../../../../../common/run/task-group.ts';
-import { Wakeup } from '../../../../../common/run/wakeup.ts';
-import { MemoryRpcServer } from '../../../../../common/run/rpc/memory-channel.ts';
-import { RemoteStream } from '../../../../../manager/agents/logbroker/remote-stream.ts';
-import { TaskRead } from '../../../../../manager/agents/logbroker/task-read.ts';
-import { LogVerdict, newLogRead, newPublishLogsRequest } from '../../../../../proto/gen/logs.ts';
+import { asId } from '../../../../common/pure/ids.ts';
+import { TaskGroup } from '../../../../common/run/task-group.ts';
+import { Wakeup } from '../../../../common/run/wakeup.ts';
+import { MemoryRpcServer } from '../../../../common/run/rpc/memory-channel.ts';
+import { RemoteStream } from '../../../../manager/logs/broker/remote-stream.ts';
+import { TaskRead } from '../../../../manager/logs/broker/task-read.ts';
+import { LogVerdict, newLogRead, newPublishLogsRequest } from '../../../../proto/gen/logs.ts';
 import {
   newLogBatch,
   newOrderLogsResponse,
   type LogBatch,
-} from '../../../../../proto/gen/managers.ts';
-import { managersHandlers } from '../../../../../proto/rpc/managers.ts';
-import { nodeId } from '../../../../lib/manager/store-proposer.ts';
-import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
+} from '../../../../proto/gen/managers.ts';
+import { managersHandlers } from '../../../../proto/rpc/managers.ts';
+import { nodeId } from '../../../lib/manager/store-proposer.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 let clock: VirtualClock;
 let group: TaskGroup;

@@ -1,21 +1,21 @@
 // Reads logs from one manager while the nodes have sessions with another: two log brokers that talk over encoded messages, on virtual time.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { asId } from '../../../../../common/pure/ids.ts';
-import { limits } from '../../../../../common/pure/limits.ts';
-import { newOrderLogsRequest } from '../../../../../proto/gen/managers.ts';
-import { NodeState, TaskState } from '../../../../../proto/gen/objects.ts';
-import { managersClient } from '../../../../../proto/rpc/managers.ts';
+import { asId } from '../../../../common/pure/ids.ts';
+import { limits } from '../../../../common/pure/limits.ts';
+import { newOrderLogsRequest } from '../../../../proto/gen/managers.ts';
+import { NodeState, TaskState } from '../../../../proto/gen/objects.ts';
+import { managersClient } from '../../../../proto/rpc/managers.ts';
 import {
   containerOf,
   LogRig,
   type LogClient,
   type LogManager,
-} from '../../../../lib/worker/log-rig.ts';
-import { maxRpcStreamBytes } from '../../../../../common/run/rpc/memory-channel.ts';
-import { maxLogQueueBytes } from '../../../../../manager/agents/logbroker/line-queue.ts';
-import { maxLogRelays } from '../../../../../manager/agents/logbroker/log-relays.ts';
-import { logNodeMs, maxLogReads } from '../../../../../manager/agents/logbroker/limits.ts';
-import { liveDelayMs } from '../../../../../manager/agents/logbroker/line-merge.ts';
+} from '../../../lib/worker/log-rig.ts';
+import { maxRpcStreamBytes } from '../../../../common/run/rpc/memory-channel.ts';
+import { maxLogQueueBytes } from '../../../../manager/logs/broker/line-queue.ts';
+import { maxLogRelays } from '../../../../manager/logs/broker/log-relays.ts';
+import { logNodeMs, maxLogReads } from '../../../../manager/logs/broker/limits.ts';
+import { liveDelayMs } from '../../../../manager/logs/broker/line-merge.ts';
 
 let rig: LogRig;
 let second: LogManager;

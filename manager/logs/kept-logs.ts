@@ -1,15 +1,15 @@
 // Asks the nodes for the logs of removed tasks, which the store no longer knows.
-import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import { isShoalError } from '../../../common/pure/errors.ts';
-import { asId } from '../../../common/pure/ids.ts';
-import { newListKeptLogsRequest, type KeptLog } from '../../../proto/gen/logs.ts';
-import { Table } from '../../../proto/gen/objects.ts';
-import { keptLogsClient } from '../../../proto/rpc/logs.ts';
-import type { KeptTask } from '../../agents/logbroker/log-reader.ts';
-import { isDown } from '../../store/node-status.ts';
-import type { NodeRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
+import type { RpcChannel } from '../../common/ports/rpc.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import { asId } from '../../common/pure/ids.ts';
+import { newListKeptLogsRequest, type KeptLog } from '../../proto/gen/logs.ts';
+import { Table } from '../../proto/gen/objects.ts';
+import { keptLogsClient } from '../../proto/rpc/logs.ts';
+import type { KeptTask } from './broker/log-reader.ts';
+import { isDown } from '../store/node-status.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { nodeName } from '../volumes/rules/copies.ts';
 
 /** The nodes answer from memory. */
 const answerMs = 5000;

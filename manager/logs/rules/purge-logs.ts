@@ -1,4 +1,4 @@
-import { keepMsMax } from '../../../common/pure/log-retention.ts';
+import { keepMsMax } from '../../../common/pure/logs/log-retention.ts';
 import { newLogPurge, newLogPurgeSpec, Table } from '../../../proto/gen/objects.ts';
 import type { Draft } from '../../store/decider.ts';
 import { isDown } from '../../store/node-status.ts';

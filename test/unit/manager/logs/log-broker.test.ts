@@ -1,24 +1,24 @@
 // Reads logs through the log broker as the API does, with encoded messages on virtual time: which
 // lines arrive, which nodes are reported missing, and which subscriptions are released.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { RpcChannel } from '../../../../../common/ports/rpc.ts';
-import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { asId } from '../../../../../common/pure/ids.ts';
-import { limits } from '../../../../../common/pure/limits.ts';
-import { LogVerdict, newLogLine, newPublishLogsRequest } from '../../../../../proto/gen/logs.ts';
+import type { RpcChannel } from '../../../../common/ports/rpc.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { asId } from '../../../../common/pure/ids.ts';
+import { limits } from '../../../../common/pure/limits.ts';
+import { LogVerdict, newLogLine, newPublishLogsRequest } from '../../../../proto/gen/logs.ts';
 import {
   newTaskPlacement,
   newTaskStatus,
   NodeState,
   Table,
   TaskState,
-} from '../../../../../proto/gen/objects.ts';
-import { logBrokerClient } from '../../../../../proto/rpc/logs.ts';
-import { containerOf, LogRig } from '../../../../lib/worker/log-rig.ts';
-import { maxLogQueueBytes } from '../../../../../manager/agents/logbroker/line-queue.ts';
-import { maxLogReaders } from '../../../../../manager/agents/logbroker/log-broker.ts';
-import { logNodeMs, maxLogReads } from '../../../../../manager/agents/logbroker/limits.ts';
-import { liveDelayMs } from '../../../../../manager/agents/logbroker/line-merge.ts';
+} from '../../../../proto/gen/objects.ts';
+import { logBrokerClient } from '../../../../proto/rpc/logs.ts';
+import { containerOf, LogRig } from '../../../lib/worker/log-rig.ts';
+import { maxLogQueueBytes } from '../../../../manager/logs/broker/line-queue.ts';
+import { maxLogReaders } from '../../../../manager/logs/broker/log-broker.ts';
+import { logNodeMs, maxLogReads } from '../../../../manager/logs/broker/limits.ts';
+import { liveDelayMs } from '../../../../manager/logs/broker/line-merge.ts';
 
 let rig: LogRig;
 

@@ -1,7 +1,7 @@
-import { invalid, isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { concatBytes } from '../../common/pure/bytes.ts';
-import { limits } from '../../common/pure/limits.ts';
-import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { concatBytes } from '../../../common/pure/bytes.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type {
   LogFilter,
   LogLineMessage,
@@ -9,16 +9,16 @@ import type {
   LogOptions,
   LogSelector,
   RequestContext,
-} from '../../proto/ports/cluster-api.ts';
-import { withStallLimit } from '../../common/run/deadline.ts';
-import type { Call } from './call.ts';
-import { errorReply, incompleteLogs } from './errors.ts';
-import type { Response } from './http.ts';
-import type { ApiParts } from './parts.ts';
-import { flagParameter } from './query.ts';
-import { encodeText, streamReply } from './reply.ts';
-import { deadlines } from '../deadlines.ts';
-import { removedTaskDetail } from '../../proto/http/log-search.ts';
+} from '../../../proto/ports/cluster-api.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
+import type { Call } from '../call.ts';
+import { errorReply, incompleteLogs } from '../errors.ts';
+import type { Response } from '../http.ts';
+import type { ApiParts } from '../parts.ts';
+import { flagParameter } from '../query.ts';
+import { encodeText, streamReply } from '../reply.ts';
+import { deadlines } from '../../deadlines.ts';
+import { removedTaskDetail } from '../../../proto/http/log-search.ts';
 
 /**
  * From this minor API version on, multiplexed logs have their own media type. Older clients check

@@ -1,4 +1,4 @@
-import { type LogFrame, LogFrames } from '../../../common/pure/log-frames.ts';
+import { type LogFrame, LogFrames } from '../../../common/pure/logs/log-frames.ts';
 import type { Task } from '../../../proto/http/docker-objects.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { detailsText, type LogLine, parseLogLine, sourceOf } from './render/log-line.ts';
@@ -10,7 +10,7 @@ import { isOutage } from '../outage.ts';
 import { waitFor } from '../waiter.ts';
 import { apiPath, getService, isNotFound, getObject } from '../resources.ts';
 import { sinceText, type UserTime } from '../since.ts';
-import { parseCount } from './spec/quantities.ts';
+import { parseCount } from '../service/spec/quantities.ts';
 import { removedTaskDetail } from '../../../proto/http/log-search.ts';
 
 /** Size of one log line that the CLI reassembles. */

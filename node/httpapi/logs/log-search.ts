@@ -1,14 +1,14 @@
 // Searches the logs of a stack's services, and keeps the newest matches.
-import type { LogFilter, LogLineMessage, LogMessage } from '../../proto/ports/cluster-api.ts';
-import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { limits } from '../../common/pure/limits.ts';
-import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
-import { withDeadline } from '../../common/run/deadline.ts';
-import { plainLogText } from '../../proto/streams/log-filter.ts';
-import type { FoundLine, LogSearch, MissingLogs } from '../../proto/http/log-search.ts';
-import type { Call } from './call.ts';
+import type { LogFilter, LogLineMessage, LogMessage } from '../../../proto/ports/cluster-api.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { plainLogText } from '../../../proto/streams/log-filter.ts';
+import type { FoundLine, LogSearch, MissingLogs } from '../../../proto/http/log-search.ts';
+import type { Call } from '../call.ts';
 import { timeParameter } from './log-stream.ts';
-import type { ApiParts } from './parts.ts';
+import type { ApiParts } from '../parts.ts';
 
 export const searchLinesMax = 1000;
 /** A search ends after this time, with what it has found. */

@@ -3,8 +3,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import { LogFrames } from '../../../../common/pure/log-frames.ts';
-import { logFrame } from '../../../lib/cli/cli-objects.ts';
+import { LogFrames } from '../../../../../common/pure/logs/log-frames.ts';
+import { logFrame } from '../../../../lib/cli/cli-objects.ts';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 

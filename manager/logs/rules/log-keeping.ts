@@ -1,6 +1,6 @@
 import { LogLabel } from '../../../common/pure/labels.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
-import { logRetention } from '../../../common/pure/log-retention.ts';
+import { logRetention } from '../../../common/pure/logs/log-retention.ts';
 import type { LogKeeping } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StoreEvent } from '../../store/events.ts';
