@@ -64,7 +64,7 @@ import type { LeaderWriterParts } from './leader/leader-writer.ts';
 import { OneOffDecider } from './releases/driver/one-off-decider.ts';
 import { PreviewExpiry } from './controlapi/previews/expiry-job.ts';
 import { standbysHandlers } from '../proto/rpc/standby.ts';
-import { PairServer } from './volumes/standby/pair-server.ts';
+import { PairServer } from './standby/jobs/pair-server.ts';
 import type { ClockReading } from './specs/clock-vote.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { TimeKeeper } from './time/time-keeper.ts';

@@ -18,7 +18,7 @@ import { Scheduler } from './scheduler/scheduler.ts';
 import type { Decider } from './store/decider.ts';
 import { GroupDecider } from './volumes/placement/group-decider.ts';
 import { MeshDecider } from './mesh/mesh-decider.ts';
-import { StandbyLabelDecider } from './volumes/placement/standby-label-decider.ts';
+import { StandbyLabelDecider } from './standby/placement/standby-label-decider.ts';
 
 /**
  * Creates the deciders for one leader term, in the order in which they receive each store event.

@@ -41,7 +41,7 @@ import { NodeJobs, type NodeJobParts } from '../volumes/backup/node-jobs.ts';
 import type { LeaderWriter, Write } from '../leader/leader-writer.ts';
 import { changeRestore, destinationOf } from './restore-steps.ts';
 import { storedError, type ReportedError } from '../volumes/rules/command-output.ts';
-import { hasSurvivingImage } from '../volumes/rules/standby/stray-hold.ts';
+import { hasSurvivingImage } from '../standby/rules/stray-hold.ts';
 import { deadlines } from '../deadlines.ts';
 
 /** The wait between a server's start and the load, by the failures so far. */

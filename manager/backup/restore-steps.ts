@@ -37,7 +37,7 @@ import { reasonWith } from '../reports/timeline/reasons.ts';
 import type { Write } from '../leader/leader-writer.ts';
 import { chooseSuccessors, inheritedSpec } from './successors.ts';
 import { tiedVolumes } from '../volumes/rules/group-volumes.ts';
-import { setPlainHome } from '../volumes/rules/standby/lost.ts';
+import { setPlainHome } from '../standby/rules/lost.ts';
 import { deadlines } from '../deadlines.ts';
 
 const retryBackoff = { firstMs: 5000, maxMs: 60_000 };

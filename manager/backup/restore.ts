@@ -13,7 +13,7 @@ import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
 import type { AuthorityRow, ClusterRow, NodeRow } from '../store/rows.ts';
 import { SnapshotInstaller } from '../store/snapshot-installer.ts';
 import { Store } from '../store/store.ts';
-import { doubtPairs } from '../volumes/rules/standby/doubt.ts';
+import { doubtPairs } from '../standby/rules/doubt.ts';
 
 /** The state from a backup, loaded into a separate store. */
 export interface BackupState {

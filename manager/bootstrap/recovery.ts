@@ -8,7 +8,7 @@ import { giveBack, homeOf, putOp, readOf, take } from '../store/ops.ts';
 import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { doubtPairs } from '../volumes/rules/standby/doubt.ts';
+import { doubtPairs } from '../standby/rules/doubt.ts';
 
 /**
  * The manager that runs a forced recovery (`swarm init --force-new-cluster`), as its node knows it.

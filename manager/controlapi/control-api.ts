@@ -91,7 +91,7 @@ import {
   withoutSkippedRun,
   type ManagersView,
 } from './views.ts';
-import { withoutLeftBehind } from '../volumes/rules/standby/fenced.ts';
+import { withoutLeftBehind } from '../standby/rules/fenced.ts';
 import { TokenControl } from '../access/tokens/token-control.ts';
 import { HistoryControl } from './usage/history-control.ts';
 import { UsageControl } from './usage/usage-control.ts';
@@ -111,8 +111,8 @@ import { ClusterRestoreControl } from './volumes/cluster-restore-control.ts';
 import { viewFor } from '../access/scope/scoped-view.ts';
 import { submitInScope } from '../access/stack-tokens/service-request.ts';
 import { newSizes } from './services/standbys.ts';
-import { StandbyControl } from './volumes/standby-control.ts';
-import { checkDataFits } from './volumes/standby-fit.ts';
+import { StandbyControl } from '../standby/api/standby-control.ts';
+import { checkDataFits } from '../standby/api/standby-fit.ts';
 import { timelineFor } from '../access/stack-tokens/scoped-releases.ts';
 import { keepMachineChange } from './nodes/keep-machine.ts';
 import { VariableControl } from './variables/variable-control.ts';

@@ -17,7 +17,7 @@ import type { StoreView } from '../store/view.ts';
 import { isGrouped } from '../volumes/rules/groups.ts';
 import { isExclusive } from '../volumes/rules/mounts.ts';
 import { hasImageVolumes } from '../volumes/rules/slots.ts';
-import { isLeftBehind } from '../volumes/rules/standby/fenced.ts';
+import { isLeftBehind } from '../standby/rules/fenced.ts';
 import { nodeLoss } from './course.ts';
 import { keptDatabase } from './kept-database.ts';
 import { tieOf } from './tie.ts';

@@ -9,7 +9,7 @@ import { homedRows } from '../volumes/rules/gate.ts';
 import { cannotLeave, keepsVolumes } from '../volumes/rules/holds.ts';
 import { isBound, needsHome, usesOfTask } from '../volumes/rules/mounts.ts';
 import { hasUnrecordedVolumes } from '../volumes/rules/slots.ts';
-import { isFenced } from '../volumes/rules/standby/fenced.ts';
+import { isFenced } from '../standby/rules/fenced.ts';
 import { isHeldByReturn, stopsStack } from '../specs/data-hold.ts';
 import { deployedStack } from '../specs/deployed.ts';
 

@@ -12,7 +12,7 @@ import { isMember, partsOf, serviceOfPart } from '../specs/stack.ts';
 import { trySchedule } from './trial.ts';
 import { groupNodeOf } from '../volumes/rules/group-node.ts';
 import { asId } from '../../common/pure/ids.ts';
-import { sizesIn } from '../volumes/rules/standby/wanted.ts';
+import { sizesIn } from '../standby/rules/wanted.ts';
 
 /**
  * Gives the new volumes that several services share one home, before the release writes its first

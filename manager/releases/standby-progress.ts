@@ -4,21 +4,16 @@ import type { StoreView } from '../store/view.ts';
 import { activeOperation } from '../volumes/rules/changes.ts';
 import { homeNode } from '../volumes/rules/copies.ts';
 import { blockedMoveHold } from '../volumes/rules/holds.ts';
-import { failedPairing, pairingOf } from '../volumes/rules/standby/begin.ts';
-import {
-  activeStandby,
-  isInSync,
-  pairReportOf,
-  standbyName,
-} from '../volumes/rules/standby/pairs.ts';
-import { standbyState } from '../volumes/rules/standby/state.ts';
+import { failedPairing, pairingOf } from '../standby/rules/begin.ts';
+import { activeStandby, isInSync, pairReportOf, standbyName } from '../standby/rules/pairs.ts';
+import { standbyState } from '../standby/rules/state.ts';
 import {
   gapText,
   reservedBytes,
   sizesIn,
   standbyGaps,
   tiedNames,
-} from '../volumes/rules/standby/wanted.ts';
+} from '../standby/rules/wanted.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { failed, type Condition } from './condition.ts';
 

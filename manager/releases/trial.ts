@@ -30,8 +30,8 @@ import { homesAround, writingNodes } from './host-paths.ts';
 import { nodesForPaths, nodesWithData, splitText, type PathSurvey } from './path-survey.ts';
 import { withDemand } from '../scheduler/fit-together.ts';
 import { optOutText } from '../volumes/rules/group-splits.ts';
-import { sizesIn } from '../volumes/rules/standby/wanted.ts';
-import { whyNoCopy } from '../volumes/rules/standby/room.ts';
+import { sizesIn } from '../standby/rules/wanted.ts';
+import { whyNoCopy } from '../standby/rules/room.ts';
 import { describeImpairment, isStalled } from '../lifecycle/node-health.ts';
 import { nodesAwaitingWork } from '../operations/turns.ts';
 

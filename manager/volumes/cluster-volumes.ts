@@ -7,12 +7,12 @@ import { followState } from './backup/state-follower.ts';
 import type { OperationRunners } from './operation.ts';
 import { afterPullingImages } from './moves/pull-images.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
-import { ConversionEnds } from './moves/conversion-ends.ts';
-import { withConversions } from './moves/conversion-runner.ts';
-import { careForPairs } from './standby/care-job.ts';
+import { ConversionEnds } from '../standby/jobs/conversion-ends.ts';
+import { withConversions } from '../standby/jobs/conversion-runner.ts';
+import { careForPairs } from '../standby/jobs/care-job.ts';
 import { keepStandbyImages } from './standby/image-job.ts';
-import { verifyPairs } from './standby/verify-job.ts';
-import { withSwaps } from './standby/swap-runner.ts';
+import { verifyPairs } from '../standby/jobs/verify-job.ts';
+import { withSwaps } from '../standby/jobs/swap-runner.ts';
 import { withDataRollbacks } from './backup/rollback-runner.ts';
 import { LeaderWriter } from '../leader/leader-writer.ts';
 

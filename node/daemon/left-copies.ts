@@ -2,7 +2,7 @@ import type { EngineVolumeClient } from '../../common/platform/engine/volume-cli
 import type { Log } from '../../common/ports/log.ts';
 import { humanBytes } from '../../common/pure/byte-size.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { copiesDirectory } from '../../common/pure/standby-paths.ts';
+import { copiesDirectory } from '../../common/pure/standby/standby-paths.ts';
 import { CopyFiles } from '../../worker/standby/platform/copy-files.ts';
 import { attempt } from '../../worker/standby/platform/tools.ts';
 import { makeRemovable } from '../../worker/volumes/platform/pairs/bindings.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { isCopyId } from '../../common/pure/kept-copies.ts';
+import { isCopyId } from '../../common/pure/standby/kept-copies.ts';
 import { SingleFlight } from '../../common/run/single-flight.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { MoveEndRequest } from '../../proto/gen/moves.ts';

@@ -15,7 +15,7 @@ import {
   yesOption,
 } from '../../verbs.ts';
 import { addVolumeBackupVerbs } from './backup-options.ts';
-import { addStandbyVerbs } from './standby-options.ts';
+import { addStandbyVerbs } from '../standby/options.ts';
 
 /** Adds `volume`. */
 export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void {

@@ -21,12 +21,12 @@ import { slotsBoundTo, slotsUsing, volumeRow } from '../../volumes/rules/users.t
 import { hasVanished } from '../../volumes/rules/vanished.ts';
 import { whyBlocked } from '../volumes/drained-volumes.ts';
 import { recoverCommands } from '../../volumes/rules/remedies.ts';
-import { pickTarget } from '../../volumes/placement/standby-swap.ts';
+import { pickTarget } from '../../standby/placement/standby-swap.ts';
 import { holdText } from '../../volumes/rules/holds.ts';
-import { leftCopies, type LeftCopy } from '../../volumes/rules/standby/figures.ts';
-import { pairHold } from '../../volumes/rules/standby/hold.ts';
-import { isPaired } from '../../volumes/rules/standby/pairs.ts';
-import { leavingStandbys } from './leaving-pairs.ts';
+import { leftCopies, type LeftCopy } from '../../standby/rules/figures.ts';
+import { pairHold } from '../../standby/rules/hold.ts';
+import { isPaired } from '../../standby/rules/pairs.ts';
+import { leavingStandbys } from '../../standby/placement/leaving-pairs.ts';
 import { isDown } from '../../store/node-status.ts';
 
 type Verdict = Pick<LeavingVolume, 'Fate' | 'To' | 'Reason'>;

@@ -23,7 +23,7 @@ import type { Change } from '../../proposer/submit.ts';
 import { checkNewLabels } from '../validate/new-labels.ts';
 import { checkSpecSize } from '../validate/spec-size.ts';
 import { isFormerNode } from '../../store/cluster-restore.ts';
-import { refuseIfCopyNeeded } from './leaving-pairs.ts';
+import { refuseIfCopyNeeded } from '../../standby/placement/leaving-pairs.ts';
 import { nodesNamed } from '../../volumes/rules/copies.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import { homeKey } from '../../store/tables/volumes.ts';

@@ -15,7 +15,7 @@ import { removalStep, removeLeftovers } from '../volumes/remove-copies.ts';
 import { forgetChange } from '../volumes/remove-volume.ts';
 import { askNodes, type VolumeParts } from '../volumes/survey.ts';
 import type { PreviewState } from './expiry-steps.ts';
-import { discardChange, listedKept, withPair } from '../volumes/remove-pair.ts';
+import { discardChange, listedKept, withPair } from '../../standby/api/remove-pair.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 
 export interface RemovalParts extends Pick<VolumeParts, 'channelTo' | 'ca'> {

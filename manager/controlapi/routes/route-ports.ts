@@ -15,7 +15,7 @@ import type { StoreView } from '../../store/view.ts';
 import { touchNetwork } from '../services/networks.ts';
 import type { SpecChange } from '../services/ports.ts';
 import type { Change } from '../../proposer/submit.ts';
-import { whyPairPort } from '../../volumes/rules/standby/begin.ts';
+import { whyPairPort } from '../../standby/rules/begin.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
 
 /** The parts of a change set that protect it against concurrent changes. */

@@ -1,11 +1,11 @@
 // Reads the label `shoal.standby` from a spec's volume mounts.
 import { editDistance } from '../../../common/pure/edit-distance.ts';
 import { labelError, standbyLabel } from '../../../common/pure/labels.ts';
-import { parseStandbySize, standbySizeRule } from '../../../common/pure/standby-size.ts';
+import { parseStandbySize, standbySizeRule } from '../../../common/pure/standby/standby-size.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
-import { gapText, mainUses, perNodeGap } from '../../volumes/rules/standby/wanted.ts';
+import { gapText, mainUses, perNodeGap } from '../../standby/rules/wanted.ts';
 import { standbyLabels } from '../../specs/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
 import type { ShoalError } from '../../../common/pure/errors.ts';

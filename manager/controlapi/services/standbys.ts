@@ -9,8 +9,8 @@ import { isVisiblePreview } from '../../releases/previews.ts';
 import { stackOf } from '../../specs/stack.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import type { StoreView } from '../../store/view.ts';
-import { offerPairs } from '../../volumes/placement/pair-offer.ts';
-import { whyExcluded } from '../../volumes/placement/pair-refusals.ts';
+import { offerPairs } from '../../standby/placement/pair-offer.ts';
+import { whyExcluded } from '../../standby/placement/pair-refusals.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import {
   anchorsOf,
@@ -21,7 +21,7 @@ import {
   standbyGaps,
   wantedSizes,
   type Sizes,
-} from '../../volumes/rules/standby/wanted.ts';
+} from '../../standby/rules/wanted.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 
 interface Caller {

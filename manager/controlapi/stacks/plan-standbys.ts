@@ -10,9 +10,9 @@ import type { TrialOutcome } from '../../releases/trial.ts';
 import { withoutStandbyLabels } from '../../specs/same-container.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { offerPairs, openGroups } from '../../volumes/placement/pair-offer.ts';
-import { beginPairs } from '../../volumes/rules/standby/begin.ts';
-import { standbyState } from '../../volumes/rules/standby/state.ts';
+import { offerPairs, openGroups } from '../../standby/placement/pair-offer.ts';
+import { beginPairs } from '../../standby/rules/begin.ts';
+import { standbyState } from '../../standby/rules/state.ts';
 import {
   gapText,
   mainUses,
@@ -20,7 +20,7 @@ import {
   standbyGaps,
   wantedSizes,
   type Sizes,
-} from '../../volumes/rules/standby/wanted.ts';
+} from '../../standby/rules/wanted.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { isPreview } from '../services/standbys.ts';
 import {
@@ -28,7 +28,7 @@ import {
   describeOffer,
   describePair,
   groupWarnings,
-} from '../volumes/standby-plans.ts';
+} from '../../standby/api/standby-plans.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 

@@ -29,7 +29,7 @@ import { withOwnPreferences, type LookedUpProject } from '../../access/stack-tok
 import { requireStack } from '../../access/scope/refusal.ts';
 import { checkedPlan, refusedProject, withErrors } from './checked-plan.ts';
 import { planWithPreview } from '../previews/plan-preview.ts';
-import { oversizedVolumes } from '../volumes/standby-fit.ts';
+import { oversizedVolumes } from '../../standby/api/standby-fit.ts';
 import { convertedSizes } from './plan-standbys.ts';
 import { withTimeoutWarnings } from './plan-timeout.ts';
 import { planCheckpoint, withRerunWarning } from './plan-checkpoint.ts';

@@ -30,7 +30,7 @@ import { findNode } from '../nodes/node.ts';
 import { checkRestorable } from './checks.ts';
 import { checkVolumeName, planRestore } from './restore-plan.ts';
 import { databaseAtPath } from '../../../common/pure/databases.ts';
-import { refuseIfPairSurvives } from '../../volumes/rules/standby/lost.ts';
+import { refuseIfPairSurvives } from '../../standby/rules/lost.ts';
 import { isDown } from '../../store/node-status.ts';
 
 /**

@@ -20,8 +20,8 @@ import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-
 import type { VolumeParts } from './survey.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import { restoredPair } from '../../volumes/backup/pair-restore.ts';
-import { pairReportOf } from '../../volumes/rules/standby/pairs.ts';
-import { requirePairSpace } from '../../../common/pure/pair-space.ts';
+import { pairReportOf } from '../../standby/rules/pairs.ts';
+import { requirePairSpace } from '../../../common/pure/standby/pair-space.ts';
 import { manualLoadSteps } from '../../volumes/rules/dumps.ts';
 import { deadlines } from '../../deadlines.ts';
 import { missedJobNotes, runsAfter } from '../../releases/missed-jobs.ts';

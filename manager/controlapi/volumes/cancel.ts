@@ -13,7 +13,7 @@ import {
   volumesOfOperation,
 } from '../../volumes/rules/changes.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
-import { isPastCancel } from '../../volumes/rules/standby/conversions.ts';
+import { isPastCancel } from '../../standby/rules/conversions.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 
 /** Ends the volume's move, restore or backup. A move can end at any time, and the others until they stop the tasks. */

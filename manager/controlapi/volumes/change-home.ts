@@ -24,12 +24,8 @@ import { findNode } from '../nodes/node.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
 import { changedMeanwhile, checkAnswered, checkToken, checkUnchanged } from './checks.ts';
 import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
-import {
-  isPairLost,
-  refuseIfPairSurvives,
-  setPlainHome,
-} from '../../volumes/rules/standby/lost.ts';
-import { adoptableImages, adoptImage } from './adopt-image.ts';
+import { isPairLost, refuseIfPairSurvives, setPlainHome } from '../../standby/rules/lost.ts';
+import { adoptableImages, adoptImage } from '../../standby/api/adopt-image.ts';
 import { missedFields, runsAfter } from '../../releases/missed-jobs.ts';
 import { isLeftover } from './remove-copies.ts';
 import { holdsData } from '../../volumes/rules/vanished.ts';

@@ -6,7 +6,7 @@ import { activeOperation } from '../../volumes/rules/changes.ts';
 import { isStranded, keepsVolumes } from '../../volumes/rules/holds.ts';
 import { usesOfTask } from '../../volumes/rules/mounts.ts';
 import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
-import { pickTarget } from '../../volumes/placement/standby-swap.ts';
+import { pickTarget } from '../../standby/placement/standby-swap.ts';
 import { whyImmovable, whyMoveWaits } from '../../volumes/placement/eviction.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -14,7 +14,7 @@ import { homeKey, type VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
-import { drainedStandbys } from '../nodes/leaving-pairs.ts';
+import { drainedStandbys } from '../../standby/placement/leaving-pairs.ts';
 import { isDown } from '../../store/node-status.ts';
 
 /**

@@ -19,9 +19,9 @@ import {
   type Survey,
   type VolumeParts,
 } from './survey.ts';
-import { listedKept } from './remove-pair.ts';
-import { isLeaving } from '../../volumes/rules/standby/conversions.ts';
-import { isInSync } from '../../volumes/rules/standby/pairs.ts';
+import { listedKept } from '../../standby/api/remove-pair.ts';
+import { isLeaving } from '../../standby/rules/conversions.ts';
+import { isInSync } from '../../standby/rules/pairs.ts';
 import { keptCheckpoints } from '../../specs/stack.ts';
 
 /** Volumes that are pruned at once. It stays below `maxNodeCalls`. */

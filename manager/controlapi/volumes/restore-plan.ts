@@ -32,12 +32,8 @@ import type { StoreView } from '../../store/view.ts';
 import { snapshotText } from '../../volumes/backup/shrunk-snapshot.ts';
 import { findNode } from '../nodes/node.ts';
 import { hasVanished } from '../../volumes/rules/vanished.ts';
-import {
-  dropLostPair,
-  isPairLost,
-  refuseIfPairSurvives,
-} from '../../volumes/rules/standby/lost.ts';
-import { pairReportOf } from '../../volumes/rules/standby/pairs.ts';
+import { dropLostPair, isPairLost, refuseIfPairSurvives } from '../../standby/rules/lost.ts';
+import { pairReportOf } from '../../standby/rules/pairs.ts';
 import { checkVolumes } from '../../volumes/transition/check.ts';
 import { keepOffText } from '../../../proto/http/volumes.ts';
 import { onVolumes, rulingOn, titlesOf } from '../../operations/ruling.ts';

@@ -22,7 +22,7 @@ import {
 import { cleanPath, describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { pairsAmong, whyNotTarget } from '../../volumes/placement/standby-swap.ts';
+import { pairsAmong, whyNotTarget } from '../../standby/placement/standby-swap.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -34,8 +34,8 @@ import {
   type SubmitParts,
 } from '../../proposer/submit.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
-import { whyUntrusted } from '../../volumes/rules/standby/trust.ts';
-import { standbyName } from '../../volumes/rules/standby/pairs.ts';
+import { whyUntrusted } from '../../standby/rules/trust.ts';
+import { standbyName } from '../../standby/rules/pairs.ts';
 import { checkVolumes } from '../../volumes/transition/check.ts';
 import { cancelChange } from './cancel.ts';
 

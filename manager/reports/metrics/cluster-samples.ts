@@ -9,7 +9,7 @@ import { nodeAvailabilityName, nodeRoleName } from '../../../proto/gen/specs.ts'
 import { openCanary } from '../../specs/open-canary.ts';
 import { shownStatus } from '../../store/node-status.ts';
 import { liveNodeIds, serviceStatus } from '../../controlapi/views.ts';
-import { withoutLeftBehind } from '../../volumes/rules/standby/fenced.ts';
+import { withoutLeftBehind } from '../../standby/rules/fenced.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { updateStateWords } from '../../controlapi/events/cluster-events.ts';
 import { isActiveRun } from '../../store/job.ts';

@@ -2,9 +2,9 @@ import type { CollectedSpec, Sample } from '../../../common/ports/metrics.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName } from '../../volumes/rules/copies.ts';
-import { pairFigures } from '../../volumes/rules/standby/figures.ts';
-import { standbyName } from '../../volumes/rules/standby/pairs.ts';
-import { shownStandbyState } from '../../volumes/rules/standby/state.ts';
+import { pairFigures } from '../../standby/rules/figures.ts';
+import { standbyName } from '../../standby/rules/pairs.ts';
+import { shownStandbyState } from '../../standby/rules/state.ts';
 
 const info: CollectedSpec = {
   name: 'shoal_volume_standby_info',

@@ -44,7 +44,7 @@ import {
   volumeRow,
   slotsBoundTo,
 } from '../../volumes/rules/users.ts';
-import { leftCopies, type LeftCopy } from '../../volumes/rules/standby/figures.ts';
+import { leftCopies, type LeftCopy } from '../../standby/rules/figures.ts';
 import { taskCode } from '../../specs/task-code.ts';
 import { isAsleep, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';

@@ -1,5 +1,5 @@
 import { NodeRole } from '../../../proto/gen/specs.ts';
-import { managersMin } from '../../volumes/placement/pair-offer.ts';
+import { managersMin } from '../../standby/placement/pair-offer.ts';
 import { isReporting, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import { canManage } from '../../store/levels.ts';

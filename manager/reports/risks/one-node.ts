@@ -1,13 +1,13 @@
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
-import { whyNotStandby } from '../../volumes/placement/standby-node.ts';
+import { whyNotStandby } from '../../standby/placement/standby-node.ts';
 import { copyOn, homeNode, nodeName } from '../../volumes/rules/copies.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { needsBackup } from './backups.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
-import { whyNoCopy } from '../../volumes/rules/standby/room.ts';
-import { managersMin } from '../../volumes/placement/pair-offer.ts';
+import { whyNoCopy } from '../../standby/rules/room.ts';
+import { managersMin } from '../../standby/placement/pair-offer.ts';
 
 /** Volumes whose services stop with their home, in a cluster that could give them a standby. */
 export function oneNodeRisks({ view, volumes }: RiskSources): readonly RiskFinding[] {

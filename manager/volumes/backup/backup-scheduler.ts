@@ -40,7 +40,7 @@ import { backUpCluster, type ClusterBackupParts } from './cluster-backup.ts';
 import { LeaderWriter, type Write } from '../../leader/leader-writer.ts';
 import { VolumeBackups, wasInterrupted } from './volume-backups.ts';
 import { storedError } from '../rules/command-output.ts';
-import { standbyGroup } from '../rules/standby/pairs.ts';
+import { standbyGroup } from '../../standby/rules/pairs.ts';
 import { readsStandby, type Batch } from './standby-backups.ts';
 import { deadlines } from '../../deadlines.ts';
 import { onVolumes, rulingOn } from '../../operations/ruling.ts';

@@ -1,6 +1,6 @@
 import type { VolumeStandby } from '../../../proto/gen/objects.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
-import { activeStandby } from '../rules/standby/pairs.ts';
+import { activeStandby } from '../../standby/rules/pairs.ts';
 
 /** The pair into whose file system a restore or an import on that node writes. A recovery writes a plain volume. */
 export function restoredPair(

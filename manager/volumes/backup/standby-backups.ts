@@ -11,8 +11,8 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupMethod } from '../rules/backup-method.ts';
 import { begunOperation } from '../rules/changes.ts';
-import { activeStandby } from '../rules/standby/pairs.ts';
-import { whyUntrusted } from '../rules/standby/trust.ts';
+import { activeStandby } from '../../standby/rules/pairs.ts';
+import { whyUntrusted } from '../../standby/rules/trust.ts';
 import { volumeRow } from '../rules/users.ts';
 import type { JobNode, NodeJobParts } from './node-jobs.ts';
 

@@ -26,7 +26,7 @@ import { NodeJobs, type JobNode, type NodeJobParts } from './node-jobs.ts';
 import { isUp } from '../../store/task-state.ts';
 import { whichVanished } from '../rules/vanished.ts';
 import { pauseOf } from './pauses.ts';
-import { activeStandby } from '../rules/standby/pairs.ts';
+import { activeStandby } from '../../standby/rules/pairs.ts';
 import { backUpPair, type Batch } from './standby-backups.ts';
 import { deadlines } from '../../deadlines.ts';
 import { storedUnsaved } from '../rules/unsaved-data.ts';

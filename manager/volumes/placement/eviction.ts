@@ -25,7 +25,7 @@ import { nodeMatcher } from '../../specs/constraint.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { tiedVolumes, usersOf } from '../rules/group-volumes.ts';
 import { asksForReboot } from '../../specs/reboot.ts';
-import { pickTarget, readyStandby } from './standby-swap.ts';
+import { pickTarget, readyStandby } from '../../standby/placement/standby-swap.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { describeImpairment, healthOf, isStalled } from '../../lifecycle/node-health.ts';
 import { onVolumes, rulingOn } from '../../operations/ruling.ts';

@@ -32,7 +32,7 @@ import { placeOfGroup, type GroupPlace } from '../rules/group-node.ts';
 import { groupsAmong, membersWith, placedTasks } from '../rules/groups.ts';
 import { keptDatabase } from '../../lifecycle/kept-database.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
-import { isLeftBehind } from '../rules/standby/fenced.ts';
+import { isLeftBehind } from '../../standby/rules/fenced.ts';
 import { mayRegroup } from '../../lifecycle/affected.ts';
 
 const prefix = 'group/';

@@ -32,7 +32,7 @@ import {
 import { homeNode } from '../rules/copies.ts';
 import { homedRows } from '../rules/gate.ts';
 import { boundUses } from '../rules/mounts.ts';
-import { activeStandby, liveReports } from '../rules/standby/pairs.ts';
+import { activeStandby, liveReports } from '../../standby/rules/pairs.ts';
 import { slotsBoundTo } from '../rules/users.ts';
 import { hasVanished } from '../rules/vanished.ts';
 

@@ -39,8 +39,8 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { planEviction } from './eviction.ts';
 import { planFailover } from './failover.ts';
 import { dataChange, hasVanished } from '../rules/vanished.ts';
-import { isPaired } from '../rules/standby/pairs.ts';
-import { setPlainHome } from '../rules/standby/lost.ts';
+import { isPaired } from '../../standby/rules/pairs.ts';
+import { setPlainHome } from '../../standby/rules/lost.ts';
 import { nodeIs } from '../../store/node-status.ts';
 
 const volumePrefix = 'volume/';

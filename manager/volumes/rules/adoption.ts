@@ -15,7 +15,7 @@ import {
 import { needsHome, usesOfTask } from './mounts.ts';
 import { isHostPath } from './policy.ts';
 import { possibleUsers } from './users.ts';
-import { strayImages } from './standby/stray.ts';
+import { strayImages } from '../../standby/rules/stray.ts';
 import { holderId, otherMachines } from '../../store/node-machines.ts';
 import { nodeIs } from '../../store/node-status.ts';
 

@@ -15,7 +15,7 @@ import { copiesOf } from './copies.ts';
 import { pendingSeed } from './file-trees.ts';
 import { boundUses, usesOfTask } from './mounts.ts';
 import { disposablePaths, keepsSlots } from './slots.ts';
-import { activeStandby } from './standby/pairs.ts';
+import { activeStandby } from '../../standby/rules/pairs.ts';
 import { perNodeSlots, tasksMounting, volumeRow } from './users.ts';
 import { holdsData } from './vanished.ts';
 

@@ -34,10 +34,10 @@ import { oneOffHold } from './one-offs.ts';
 import { describeVolume, isHostPath } from './policy.ts';
 import { returningVolumesOfSlot } from './slots.ts';
 import { tasksMounting, volumeRow } from './users.ts';
-import { isFenced } from './standby/fenced.ts';
-import { isPaired } from './standby/pairs.ts';
-import { unreportedPairHold } from './standby/stray-hold.ts';
-import { firstPairHold } from './standby/wanted.ts';
+import { isFenced } from '../../standby/rules/fenced.ts';
+import { isPaired } from '../../standby/rules/pairs.ts';
+import { unreportedPairHold } from '../../standby/rules/stray-hold.ts';
+import { firstPairHold } from '../../standby/rules/wanted.ts';
 import { nodeIs } from '../../store/node-status.ts';
 
 /** What a task's volumes require of its placement. */

@@ -13,7 +13,7 @@ import { databaseAtPath } from '../../../common/pure/databases.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
 import { isEndedOneOff } from '../../specs/job.ts';
-import { isFenced } from './standby/fenced.ts';
+import { isFenced } from '../../standby/rules/fenced.ts';
 import { nodeIs } from '../../store/node-status.ts';
 
 /** A writable mount that reaches the directory of another task's database. */

@@ -15,7 +15,7 @@ import {
   standingOf,
 } from './copies.ts';
 import { isHostPath } from './policy.ts';
-import { strayImages } from './standby/stray.ts';
+import { strayImages } from '../../standby/rules/stray.ts';
 import { slotsBoundTo } from './users.ts';
 import { isLatestDamaged } from './backup-checks.ts';
 import { restoredBackup, successAtLocation } from './backup-coverage.ts';

@@ -10,7 +10,7 @@ import { newerCopy, twinsOfLostHome } from './adoption.ts';
 import { failureCode, activeOperation } from './changes.ts';
 import { homeNode, isReporting } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
-import { hasSurvivingImage } from './standby/stray-hold.ts';
+import { hasSurvivingImage } from '../../standby/rules/stray-hold.ts';
 
 /** A restart of a node's daemon or an outage of the storage fails an attempt too. */
 export const attemptsMax = 4;

@@ -15,8 +15,8 @@ import { putHome, readVolume, begunOperation } from './changes.ts';
 import { copyOn, homeName, homeNode, isReporting } from './copies.ts';
 import { describeVolume } from './policy.ts';
 import { slotsBoundTo } from './users.ts';
-import { isPaired, pairReportOf } from './standby/pairs.ts';
-import { allGivenUp, isOnlyInImages } from './standby/stray.ts';
+import { isPaired, pairReportOf } from '../../standby/rules/pairs.ts';
+import { allGivenUp, isOnlyInImages } from '../../standby/rules/stray.ts';
 
 /** Host paths that a reboot may clear. */
 export const temporaryPath: RegExp = /^\/(?:tmp|dev\/shm)(?:\/|$)/;

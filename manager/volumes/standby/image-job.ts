@@ -11,12 +11,12 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { followersOf } from '../placement/standby-node.ts';
+import { followersOf } from '../../standby/placement/standby-node.ts';
 import { putHome, readVolume } from '../rules/changes.ts';
 import { isReporting } from '../rules/copies.ts';
 import { placedTasks } from '../rules/groups.ts';
-import { standbyGroups, standbyNode } from '../rules/standby/pairs.ts';
-import { whilePairsExist, type PairJobParts } from './care-job.ts';
+import { standbyGroups, standbyNode } from '../../standby/rules/pairs.ts';
+import { whilePairsExist, type PairJobParts } from '../../standby/jobs/care-job.ts';
 import { deadlines } from '../../deadlines.ts';
 
 /** The pause before the next call. Disk care spares every service's images, but `docker image prune` does not. */

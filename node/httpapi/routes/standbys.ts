@@ -1,7 +1,7 @@
 import { invalid } from '../../../common/pure/errors.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { standbyBytes, standbySizeRange } from '../../../common/pure/standby-size.ts';
+import { standbyBytes, standbySizeRange } from '../../../common/pure/standby/standby-size.ts';
 import type { StandbyRequest } from '../../../proto/http/standbys.ts';
 import type { StandbyOrder } from '../../../proto/ports/standby-api.ts';
 import type { Route } from '../call.ts';

@@ -1,6 +1,6 @@
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { putHome } from '../../../manager/volumes/rules/changes.ts';
-import { changePairs } from '../../../manager/volumes/rules/standby/transitions.ts';
+import { changePairs } from '../../../manager/standby/rules/transitions.ts';
 import {
   newCopyRecord,
   newPairReport,

@@ -38,7 +38,7 @@ import {
 import { VirtualClock } from '../fakes/virtual-clock.ts';
 import { volumeSpec } from './homes-rig.ts';
 import { ReleasesRig } from './releases-rig.ts';
-import { setPlainHome } from '../../../manager/volumes/rules/standby/lost.ts';
+import { setPlainHome } from '../../../manager/standby/rules/lost.ts';
 
 const { signal } = new AbortController();
 const storage = { location: '/moved', masterPassword: 'pw', environment: new Map() };

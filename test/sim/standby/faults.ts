@@ -1,9 +1,6 @@
 // Faults, each of which returns its repair, and what the leader and admins do to a pair.
 import { putHome } from '../../../manager/volumes/rules/changes.ts';
-import {
-  forcePromotion,
-  replaceStandby,
-} from '../../../manager/volumes/rules/standby/transitions.ts';
+import { forcePromotion, replaceStandby } from '../../../manager/standby/rules/transitions.ts';
 import { disconnectPolitely, failDisk } from '../../lib/fakes/drbd/steps.ts';
 import type { SimNode } from './node.ts';
 import type { World } from './world.ts';

@@ -3,8 +3,8 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { putHome } from '../../../manager/volumes/rules/changes.ts';
-import { pairReportOf, standbyGroup } from '../../../manager/volumes/rules/standby/pairs.ts';
-import { changePairs } from '../../../manager/volumes/rules/standby/transitions.ts';
+import { pairReportOf, standbyGroup } from '../../../manager/standby/rules/pairs.ts';
+import { changePairs } from '../../../manager/standby/rules/transitions.ts';
 import { newStandbyCheck, newVolumeStandby } from '../../../proto/gen/objects.ts';
 import { HomesRig } from '../../lib/manager/homes-rig.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { putHome } from '../../../manager/volumes/rules/changes.ts';
-import { withDifference } from '../../../manager/volumes/rules/standby/transitions.ts';
+import { withDifference } from '../../../manager/standby/rules/transitions.ts';
 import { StandbyPhase } from '../../../proto/gen/objects.ts';
 import { isLongRun } from '../../lib/long-run.ts';
 import { faults, force, operations, replace } from './faults.ts';

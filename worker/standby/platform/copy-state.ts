@@ -1,6 +1,6 @@
 // Reads /proc, /sys, /run and one cached name. Nothing here waits for a held write: ext4 answers statfs from memory.
 import { readlink, statfs } from 'node:fs/promises';
-import { pairMountPoint } from '../../../common/pure/standby-paths.ts';
+import { pairMountPoint } from '../../../common/pure/standby/standby-paths.ts';
 import type { CopySpec, LocalCopy } from '../../../proto/ports/standby-host.ts';
 import { deviceBytes } from './block-devices.ts';
 import type { CopyFiles, CopyRecord } from './copy-files.ts';

@@ -1,7 +1,7 @@
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { copyDeviceName } from '../../../common/pure/standby-paths.ts';
+import { copyDeviceName } from '../../../common/pure/standby/standby-paths.ts';
 import type { CopyStep, LocalCopy, PairLink } from '../../../proto/ports/standby-host.ts';
 import { attachLoop, mapImage, remapImage } from './block-devices.ts';
 import type { CopyFiles, CopyRecord } from './copy-files.ts';

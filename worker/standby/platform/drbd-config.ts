@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { invalid } from '../../../common/pure/errors.ts';
-import { copyDeviceName } from '../../../common/pure/standby-paths.ts';
+import { copyDeviceName } from '../../../common/pure/standby/standby-paths.ts';
 import type { CopySpec, PairLink } from '../../../proto/ports/standby-host.ts';
 import { scriptPath } from './run-files.ts';
 

@@ -7,7 +7,7 @@ import {
   copiesDirectory,
   copyDeviceName,
   pairDataDirectory,
-} from '../../../common/pure/standby-paths.ts';
+} from '../../../common/pure/standby/standby-paths.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 import type { ChecksumCopyRequest } from '../../../proto/gen/volumes.ts';
 import type {

@@ -1,4 +1,4 @@
-import { copyDeviceName, pairMountPoint } from '../../../common/pure/standby-paths.ts';
+import { copyDeviceName, pairMountPoint } from '../../../common/pure/standby/standby-paths.ts';
 import { mountFunctions } from './mount-script.ts';
 import { drbdMajor } from './proc-files.ts';
 import { repairFunction } from './repair-script.ts';

@@ -2,7 +2,7 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { hostFiles } from '../../../common/platform/host-files.ts';
-import { standbyRunDirectory } from '../../../common/pure/standby-paths.ts';
+import { standbyRunDirectory } from '../../../common/pure/standby/standby-paths.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';
 
 /** The package's `prerm` names it too. */

@@ -1,7 +1,7 @@
 // A restore or an import stages its files inside the pair's file system, where the service is writing too.
 import type { Clock } from '../../../common/ports/clock.ts';
 import { refused } from '../../../common/pure/errors.ts';
-import { requirePairSpace } from '../../../common/pure/pair-space.ts';
+import { requirePairSpace } from '../../../common/pure/standby/pair-space.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { BackupFiles } from './port.ts';

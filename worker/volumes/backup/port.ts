@@ -10,7 +10,7 @@ import type {
 import type { RepositoryChecker } from './check-port.ts';
 import type { ShadowCopies } from './shadow-port.ts';
 import type { CopySnapshots } from '../../../proto/ports/copy-snapshots.ts';
-import type { PairSpace } from '../../../common/pure/pair-space.ts';
+import type { PairSpace } from '../../../common/pure/standby/pair-space.ts';
 import type { Wrote } from '../local-copies.ts';
 
 export interface BackupPorts {

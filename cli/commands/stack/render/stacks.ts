@@ -13,7 +13,7 @@ import { humanAgo } from '../../../render/age.ts';
 import { renderList } from '../../../render/format.ts';
 import { compareNatural, printableLines } from '../../../render/text.ts';
 import { expiryText, previewLines } from './previews.ts';
-import { standbyLine } from '../../volume/render/standby-plans.ts';
+import { standbyLine } from '../../standby/render/standby-plans.ts';
 import { checkpointCell, checkpointText } from './checkpoints.ts';
 
 interface ListOptions {

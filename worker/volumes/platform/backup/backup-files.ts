@@ -23,7 +23,7 @@ import { hasNoEntry } from '../engine-volume-host.ts';
 import { replacedIds, replacedPath } from '../replaced-trees.ts';
 import { directPath, pathIn, reopen } from '../trees/beneath.ts';
 import { systemEnv } from '../confined-process.ts';
-import type { PairSpace } from '../../../../common/pure/pair-space.ts';
+import type { PairSpace } from '../../../../common/pure/standby/pair-space.ts';
 import { renameDurably } from '../pairs/kept-directories.ts';
 
 const renewAttempts = 3;

@@ -5,7 +5,10 @@ import type { DiskRoom, Want } from '../../../../common/ports/disk-room.ts';
 import { startProgram } from '../../../../common/platform/programs.ts';
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { copyDeviceName, standbyRunDirectory } from '../../../../common/pure/standby-paths.ts';
+import {
+  copyDeviceName,
+  standbyRunDirectory,
+} from '../../../../common/pure/standby/standby-paths.ts';
 import { unlessCode } from '../../../../common/run/failures.ts';
 import type { CopySnapshot, CopySnapshots } from '../../../../proto/ports/copy-snapshots.ts';
 import type { StandbyHost } from '../../../../proto/ports/standby-host.ts';

@@ -4,8 +4,8 @@ import type { EngineStorage } from '../../../../common/platform/engine/volume-cl
 import type { StringMap } from '../../../../common/ports/engine-api.ts';
 import { refused, ShoalError } from '../../../../common/pure/errors.ts';
 import { remappedRoot } from '../../../../common/pure/id-mapping.ts';
-import { replacedCopyId } from '../../../../common/pure/kept-copies.ts';
-import { copiesDirectory } from '../../../../common/pure/standby-paths.ts';
+import { replacedCopyId } from '../../../../common/pure/standby/kept-copies.ts';
+import { copiesDirectory } from '../../../../common/pure/standby/standby-paths.ts';
 import { Lanes } from '../../../../common/run/lanes.ts';
 import { CopyState, type KeptCopy, type VolumeHome } from '../../../../proto/gen/objects.ts';
 import type {

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { recoverySet } from '../../../../../manager/bootstrap/recovery.ts';
 import { putHome } from '../../../../../manager/volumes/rules/changes.ts';
-import { changePairs } from '../../../../../manager/volumes/rules/standby/transitions.ts';
+import { changePairs } from '../../../../../manager/standby/rules/transitions.ts';
 import {
   newCopyRecord,
   newKeptCopy,

@@ -1,0 +1,78 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
+import { standbyLabel } from '../../../common/pure/labels.ts';
+import type { StandbyChange } from '../../../proto/http/standbys.ts';
+import type { StandbyApi, StandbyOrder } from '../../../proto/ports/standby-api.ts';
+import { submitAnyway, submitChange, type Change } from '../../proposer/submit.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { copiesOf } from '../../volumes/rules/copies.ts';
+import { isHostPath } from '../../volumes/rules/policy.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { addChange, growChange, removeChange } from './standby-changes.ts';
+import { checkDataFits } from './standby-fit.ts';
+import { overrideChange } from './standby-override.ts';
+import { verifyChange } from './standby-verify.ts';
+import type { VolumeParts } from '../../controlapi/volumes/survey.ts';
+import { isDifferent } from '../rules/trust.ts';
+
+interface StandbyParts extends VolumeParts {
+  readonly newServiceId: () => string;
+}
+
+const changes = {
+  add: addChange,
+  grow: growChange,
+  remove: removeChange,
+  promote: overrideChange,
+  verify: verifyChange,
+};
+
+/** The use cases of `shoal volume standby`. */
+export class StandbyControl implements StandbyApi {
+  readonly #parts: StandbyParts;
+
+  constructor(parts: StandbyParts) {
+    this.#parts = parts;
+  }
+
+  async change(context: RequestContext, order: StandbyOrder): Promise<StandbyChange> {
+    const { proposer, channelTo, wallMs, newServiceId } = this.#parts;
+    const [{ verb, names, sizeBytes }, { signal }] = [order, context];
+    const id = order.isDryRun ? '' : newServiceId();
+    const compute = (view: StoreView): Change<StandbyChange> => {
+      const rows = names.map((name) => findVolume(view, name, verb));
+      const startedAtMs = Math.max(view.clusterMs, Math.floor(wallMs()));
+      return changes[verb](view, { ...order, rows, start: { id, startedAtMs } });
+    };
+    await proposer.barrier(signal);
+    const { ops, result } = compute(proposer.view);
+    const sizes = new Map(names.map((name) => [name, sizeBytes]));
+    if (verb === 'add') await checkDataFits({ view: proposer.view, channelTo, signal }, sizes);
+    if (order.isDryRun || ops.length === 0) return result;
+    return await (verb === 'promote' ? submitAnyway : submitChange)(this.#parts, context, compute);
+  }
+}
+
+function findVolume(view: StoreView, name: string, verb: StandbyOrder['verb']): VolumeRow {
+  if (isHostPath(name))
+    throw refused(`the host path ${name} can have no standby: put its files into a volume`);
+  const row = volumeRow(view, name);
+  if (row !== undefined && verb !== 'promote' && isDifferent(row))
+    throw refused(
+      `the two copies of volume ${name} differ; first choose one, as "shoal status" describes`,
+    );
+  if (row !== undefined && (verb === 'add' || row.home.standby !== undefined)) return row;
+  if (view.nodes().some(({ status }) => status.description?.volumes?.deviceVolumes.includes(name)))
+    throw refused(`volume ${name} has a device, and only a plain local volume can have a standby`);
+  if (row === undefined && copiesOf(view, name).length === 0) {
+    const hint =
+      verb === 'add' ? `; a new volume gets its standby from the label ${standbyLabel}` : '';
+    throw new ShoalError('notFound', `volume ${name} not found: see "shoal volume ls"${hint}`);
+  }
+  throw refused(
+    verb === 'add'
+      ? `volume ${name} has no home: give it one with the service label shoal.volumes=exclusive or with "shoal volume adopt"`
+      : `volume ${name} has no standby`,
+  );
+}
