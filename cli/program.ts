@@ -15,7 +15,7 @@ import { addDataVerbs } from './commands/secret/options.ts';
 import { addExecVerb } from './commands/task/exec-options.ts';
 import { addExplainVerbs } from './commands/explain/options.ts';
 import { addHelpVerb } from './commands/help/options.ts';
-import { addImageVerbs } from './commands/image/options.ts';
+import { addImageVerbs } from './commands/images/options.ts';
 import { addJobVerbs } from './commands/job/options.ts';
 import { addNetworkVerbs } from './commands/network/options.ts';
 import { addNodeVerbs } from './commands/node/options.ts';

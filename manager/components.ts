@@ -19,9 +19,9 @@ import { CallBroker } from './agents/calls/call-broker.ts';
 import { StreamBroker } from './agents/calls/stream-broker.ts';
 import type { Leadership } from './consensus/port.ts';
 import { ControlApi } from './controlapi/control-api.ts';
-import { keepImagesArchived } from './controlapi/images/archive-job.ts';
-import { UpdateScheduler } from './controlapi/updates/schedule-job.ts';
-import { ImageFetcher } from './releases/driver/image-fetcher.ts';
+import { keepImagesArchived } from './images/pushed/archive-job.ts';
+import { UpdateScheduler } from './images/updates/schedule-job.ts';
+import { ImageFetcher } from './images/placement/image-fetcher.ts';
 import { ReleaseDecider } from './releases/driver/release-decider.ts';
 import { CallerWatch } from './agents/usage/caller-watch.ts';
 import { CpuWatch } from './agents/usage/cpu-watch.ts';
@@ -71,8 +71,8 @@ import { TimeKeeper } from './time/time-keeper.ts';
 import { Disturbances } from './orchestrator/verdict/disturbances.ts';
 import { probeCalls } from './releases/driver/probe-calls.ts';
 import { CheckpointKeeper } from './releases/driver/checkpoint-keeper.ts';
-import { ImagePinner } from './controlapi/images/pin-job.ts';
-import { SpareKeeper } from './controlapi/images/spare-job.ts';
+import { ImagePinner } from './images/pins/pin-job.ts';
+import { SpareKeeper } from './images/placement/spare-job.ts';
 import type { NodeChannels } from './controlapi/stacks/activities.ts';
 
 /** What the components need of the running manager. */

@@ -6,7 +6,7 @@ import { startProgram } from '../../common/platform/programs.ts';
 import { ShoalError, unlessThrown } from '../../common/pure/errors.ts';
 import { decodeText } from '../../common/pure/text.ts';
 import { ApiClient } from './api-client.ts';
-import type { DockerHost, DockerRun } from '../commands/image/build/host.ts';
+import type { DockerHost, DockerRun } from '../commands/images/build/host.ts';
 import { CliError } from '../commands/context.ts';
 import { dockerLogin } from './docker-login.ts';
 import { readFailure } from './input.ts';

@@ -1,6 +1,6 @@
 // Reads the logins of `docker login`.
 import { startProgram } from '../../common/platform/programs.ts';
-import { canonicalRegistry } from '../../common/pure/registry-auth.ts';
+import { canonicalRegistry } from '../../common/pure/images/registry-auth.ts';
 import { CliError } from '../commands/context.ts';
 import { at, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';

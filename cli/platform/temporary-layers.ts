@@ -1,6 +1,6 @@
 import { LayerDirectory, type LayerDisk } from '../../common/platform/layer-directory.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import type { DockerHost } from '../commands/image/build/host.ts';
+import type { DockerHost } from '../commands/images/build/host.ts';
 
 const { existsSync, statSync, promises: fs } = process.getBuiltinModule('node:fs');
 

@@ -1,5 +1,5 @@
 // The one-way steps between the versions of a database: after such a step, the earlier version may not read the data.
-import { canonicalTag } from './image-reference.ts';
+import { canonicalTag } from './images/image-reference.ts';
 
 /** Each product with its official image, the start of that image's version variable, and the numbers whose change is one-way. */
 const products: readonly (readonly [

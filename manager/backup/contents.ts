@@ -1,7 +1,7 @@
 // Finds the file trees and pushed images of a state at the backup location, and brings them back.
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { BackupSnapshot, ResticRepository } from '../../proto/gen/backups.ts';
-import { fetchOn, platformOf, platformText } from '../controlapi/images/image-copies.ts';
+import { fetchOn, platformOf, platformText } from '../images/pushed/image-copies.ts';
 import { isReporting } from '../volumes/rules/copies.ts';
 import {
   contentsInUse,

@@ -81,7 +81,7 @@ import { TaskContainers } from '../access/task-containers.ts';
 import { taskView } from './tasks/task-view.ts';
 import { timelineReport } from './events/timeline.ts';
 import { filterTasks, findTask } from './tasks/task.ts';
-import { UpdateControl } from './updates/update-control.ts';
+import { UpdateControl } from '../images/updates/update-control.ts';
 import {
   clusterView,
   liveNodeIds,
@@ -102,8 +102,8 @@ import { VolumeControl } from './volumes/volume-control.ts';
 import { VolumeMoveControl } from './volumes/volume-move-control.ts';
 import { runJobChange, stopJobChange } from './services/job.ts';
 import { promoteChange } from './services/rollout.ts';
-import { ImageControl } from './images/image-control.ts';
-import { LoginControl } from './images/login-control.ts';
+import { ImageControl } from '../images/pushed/image-control.ts';
+import { LoginControl } from '../images/registry-logins.ts';
 import { TreeControl } from './trees/tree-control.ts';
 import type { TreeKeeper } from '../trees/tree-keeper.ts';
 import { unreportedLosses, withEmptyStarts } from './volumes/empty-start.ts';

@@ -1,9 +1,9 @@
 // Which nodes have a task's image, and which tasks should start there rather than wait for a registry.
-import { digestOf } from '../../common/pure/image-reference.ts';
+import { digestOf } from '../../common/pure/images/image-reference.ts';
 import { isMissingImage } from '../../common/pure/older-texts.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { NodeAvailability, type ServiceSpec } from '../../proto/gen/specs.ts';
-import { pinnedImage } from '../specs/image-pin.ts';
+import { pinnedImage } from '../images/rules/image-pin.ts';
 import { isSameVersion } from '../specs/same-container.ts';
 import { lastPlaced } from '../specs/succession.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';

@@ -1,6 +1,6 @@
 // The file trees and pushed images that a state refers to, and whose bytes the store does not hold.
 import { asId } from '../../common/pure/ids.ts';
-import { digestOf } from '../../common/pure/image-reference.ts';
+import { digestOf } from '../../common/pure/images/image-reference.ts';
 import { Table, type ImageVersion } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { holdersOfTree, pendingSeed, treesInUse } from '../volumes/rules/file-trees.ts';
@@ -8,7 +8,7 @@ import { slotUsesOf } from '../volumes/rules/users.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import { imageIdKey } from '../store/tables/pushed-images.ts';
 import type { StoreView } from '../store/view.ts';
-import { imageUsers } from './image-users.ts';
+import { imageUsers } from '../images/pushed/rules/image-users.ts';
 
 export interface Content {
   readonly kind: 'tree' | 'image';

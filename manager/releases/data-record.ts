@@ -26,7 +26,7 @@ import {
   partsOf,
   servicesOfStack,
 } from '../specs/stack.ts';
-import { pinnedImage } from '../specs/image-pin.ts';
+import { pinnedImage } from '../images/rules/image-pin.ts';
 import { pgdataIn } from '../../common/pure/databases.ts';
 import { compareText } from '../../common/pure/text.ts';
 import { versionOfTag, stepBetween } from '../../common/pure/database-versions.ts';

@@ -13,8 +13,8 @@ import {
   type VolumeCopy,
 } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { imageOf } from '../specs/image-fetch.ts';
-import { pinnedImage } from '../specs/image-pin.ts';
+import { imageOf } from '../images/rules/image-fetch.ts';
+import { pinnedImage } from '../images/rules/image-pin.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { StoreView } from '../store/view.ts';
 import { copiesOf } from '../volumes/rules/copies.ts';

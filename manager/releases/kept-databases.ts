@@ -2,7 +2,7 @@
 import { isPostgresMajor, reindexAdvice } from '../../common/pure/database-versions.ts';
 import { StepState, TaskState, type Release } from '../../proto/gen/objects.ts';
 import { hasMetClients } from '../specs/data-hold.ts';
-import { imageOf } from '../specs/image-fetch.ts';
+import { imageOf } from '../images/rules/image-fetch.ts';
 import { hasCrashed } from '../specs/serving.ts';
 import { allReleases, partsOf, predecessorsOf, serviceOfPart } from '../specs/stack.ts';
 import type { TaskRow } from '../store/rows.ts';

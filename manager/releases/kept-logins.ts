@@ -2,7 +2,7 @@
 import { StepState, type Release } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { newLogins } from '../specs/forward-auth.ts';
-import { imageOf } from '../specs/image-fetch.ts';
+import { imageOf } from '../images/rules/image-fetch.ts';
 import { partsOf, predecessorsOf, serviceOfPart, stackOf } from '../specs/stack.ts';
 import type { PartRow, StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';

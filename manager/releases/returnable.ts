@@ -8,7 +8,7 @@ import {
 } from '../../proto/gen/objects.ts';
 import { PublishMode, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { nodeLocalNetworks } from '../allocator/attachments.ts';
-import { imageOf } from '../specs/image-fetch.ts';
+import { imageOf } from '../images/rules/image-fetch.ts';
 import { sharesOf } from '../specs/shares.ts';
 import { putRelease } from '../specs/stack.ts';
 import { hasFeature } from '../store/levels.ts';

@@ -22,7 +22,7 @@ import { conflictWarning } from './file-conflicts.ts';
 import { strandedTasks } from './impaired-nodes.ts';
 import { mayMigrate } from '../lifecycle/tie.ts';
 import { awaitedByRelease } from '../operations/turns.ts';
-import { needsOfRelease } from './needed-fetches.ts';
+import { needsOfRelease } from '../images/placement/rules/needed-fetches.ts';
 import { outagesOf, type OutageSources } from './outage.ts';
 import { messageOf, progressOf, restorationOf, type PartProgress } from './progress.ts';
 import {

@@ -12,7 +12,7 @@ import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { deployedStack } from './deployed.ts';
-import { imageOf } from './image-fetch.ts';
+import { imageOf } from '../images/rules/image-fetch.ts';
 import { isSameVersion } from './same-container.ts';
 
 /** How far the stack's data rollback has come; undefined unless one is running. */

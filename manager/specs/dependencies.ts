@@ -10,7 +10,7 @@ import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import { isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { hasJobCompleted, latestRun } from './job.ts';
-import { hasRestoreGaps, lostImage } from './lost-image.ts';
+import { hasRestoreGaps, lostImage } from '../images/rules/lost-image.ts';
 import { whyNotRehearsed } from './rehearsal-mounts.ts';
 import { isSameContainer, isSameVersion } from './same-container.ts';
 import { isServing, servesTraffic } from './serving.ts';

@@ -27,7 +27,7 @@ import { mapInSteps } from '../../common/pure/steps.ts';
 import { applyPatch, baseOfPatch, chunksOf, encodePatch } from '../../common/pure/tree-patch.ts';
 import { Slicer } from '../../common/run/slicer.ts';
 import { piecesOf } from '../../proto/streams/join.ts';
-import { nextSpecs } from '../releases/needed-fetches.ts';
+import { nextSpecs } from '../images/placement/rules/needed-fetches.ts';
 
 const passIntervalMs = 60_000;
 const retryMs = 5000;

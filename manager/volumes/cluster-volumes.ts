@@ -5,12 +5,12 @@ import { BackupScheduler, type BackupSchedulerParts } from './backup/backup-sche
 import { restoreRunner } from './backup/restore-runner.ts';
 import { followState } from './backup/state-follower.ts';
 import type { OperationRunners } from './operation.ts';
-import { afterPullingImages } from './moves/pull-images.ts';
+import { afterPullingImages } from '../images/placement/pull-images.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
 import { ConversionEnds } from '../standby/jobs/conversion-ends.ts';
 import { withConversions } from '../standby/jobs/conversion-runner.ts';
 import { careForPairs } from '../standby/jobs/care-job.ts';
-import { keepStandbyImages } from './standby/image-job.ts';
+import { keepStandbyImages } from '../images/placement/standby-images.ts';
 import { verifyPairs } from '../standby/jobs/verify-job.ts';
 import { withSwaps } from '../standby/jobs/swap-runner.ts';
 import { withDataRollbacks } from './backup/rollback-runner.ts';

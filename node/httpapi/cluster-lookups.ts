@@ -1,5 +1,5 @@
 import type { ClusterApi } from '../../proto/ports/cluster-api.ts';
-import { hasCredentials } from '../../common/pure/registry-auth.ts';
+import { hasCredentials } from '../../common/pure/images/registry-auth.ts';
 import type { Call } from './call.ts';
 import type { EngineAnswer } from './engine-calls.ts';
 import type { ApiParts } from './parts.ts';

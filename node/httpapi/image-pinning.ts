@@ -1,5 +1,5 @@
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { splitImageReference } from '../../common/pure/image-reference.ts';
+import { splitImageReference } from '../../common/pure/images/image-reference.ts';
 import type { Log } from '../../common/ports/log.ts';
 import {
   newPlacement,

@@ -3,7 +3,7 @@ import {
   imageIdentitySinceMinor,
   isFromRegistry,
   registryOf,
-} from '../../common/pure/image-reference.ts';
+} from '../../common/pure/images/image-reference.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import { awaitWithin } from '../../common/run/deadline.ts';
@@ -14,7 +14,7 @@ import type { EngineAnswer, EngineCalls } from './engine-calls.ts';
 import type { ClusterLookups } from './cluster-lookups.ts';
 import { apiEnginePingMs } from './limits.ts';
 import { deadlines } from '../deadlines.ts';
-import { isRegistryRefusal } from '../../common/pure/registry-auth.ts';
+import { isRegistryRefusal } from '../../common/pure/images/registry-auth.ts';
 import { decodeUtf8 } from '../../common/pure/utf8.ts';
 
 /**

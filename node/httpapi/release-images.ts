@@ -5,7 +5,7 @@ import { JsonFields } from '../../common/pure/json-fields.ts';
 import type { Call } from './call.ts';
 import { decodeJson } from './engine-calls.ts';
 import type { RegistryLookups } from './registry-lookups.ts';
-import { isRegistryRefusal } from '../../common/pure/registry-auth.ts';
+import { isRegistryRefusal } from '../../common/pure/images/registry-auth.ts';
 
 /** The minor API version that introduced `/distribution`. */
 const distributionSinceMinor = 30;

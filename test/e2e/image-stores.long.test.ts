@@ -10,7 +10,7 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
 import { parseByteSize } from '../../common/pure/byte-size.ts';
-import { keeperTag } from '../../common/pure/image-reference.ts';
+import { keeperTag } from '../../common/pure/images/image-reference.ts';
 import { tarFile } from '../../common/run/image-archive/tar.ts';
 import { hasContainerdStore } from '../integration/lib/dockerd.ts';
 import type { Host } from '../integration/testbed/host.ts';

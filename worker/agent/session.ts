@@ -24,7 +24,7 @@ import {
 } from '../../proto/gen/dispatcher.ts';
 import type { NodeDescription, Machine } from '../../proto/gen/objects.ts';
 import { dispatcherClient, type DispatcherClient } from '../../proto/rpc/dispatcher.ts';
-import type { HeldImages } from '../executor/pushed/held-images.ts';
+import type { HeldImages } from '../images/pushed/held-images.ts';
 import { mergeEndpointsMessages } from './merge-endpoints.ts';
 import { LatestValueSender } from './latest-value-sender.ts';
 import type { ManagerWatch } from './manager-watch.ts';

@@ -4,7 +4,7 @@ import type { Disk } from '../../common/ports/disk.ts';
 import type { ImageStore, StoredImage } from '../../common/ports/image-store.ts';
 import { nothing, sumOf, type Amount } from '../../common/pure/amount.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { buildRepository, resultTagOf } from '../../common/pure/image-reference.ts';
+import { buildRepository, resultTagOf } from '../../common/pure/images/image-reference.ts';
 
 /** From 42 days down to 0. `keep-storage` would need the cache's size, and knows no inodes. */
 const unusedSeconds = Array.from({ length: 29 }, (_, step) => Math.floor(1.75 ** (27 - step)));

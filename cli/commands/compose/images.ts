@@ -5,7 +5,7 @@ import { readRecipes, withBases } from '../../compose/build/recipes.ts';
 import { printable } from '../../render/text.ts';
 import { readService } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import type { DockerHost } from '../image/build/host.ts';
+import type { DockerHost } from '../images/build/host.ts';
 import { getService } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { ProjectImages } from '../stack/images.ts';

@@ -2,7 +2,7 @@
 import type { OneOffCreated, OneOffStatus } from '../../../proto/http/one-offs.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes } from '../context.ts';
-import { jsonLines } from '../image/build/engine.ts';
+import { jsonLines } from '../images/build/engine.ts';
 import { apiPath } from '../resources.ts';
 import { routeRequest } from '../shoal-api.ts';
 import { followSize, printFrames } from '../task/exec.ts';

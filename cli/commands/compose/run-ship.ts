@@ -1,4 +1,4 @@
-import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { DeployRequest, Stack } from '../../../proto/http/stacks.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';

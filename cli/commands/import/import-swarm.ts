@@ -1,8 +1,8 @@
 import type { Node, Swarm } from '../../../proto/http/docker-objects.ts';
 import type { Info } from '../../../proto/http/docker-responses.ts';
 import { printable, printableLines } from '../../render/text.ts';
-import { getJson } from '../image/build/engine.ts';
-import type { DockerHost } from '../image/build/host.ts';
+import { getJson } from '../images/build/engine.ts';
+import type { DockerHost } from '../images/build/host.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, exitCodes, usageError, type CommandContext } from '../context.ts';
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';

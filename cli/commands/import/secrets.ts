@@ -12,7 +12,7 @@ import type {
 } from '../../../proto/http/docker-responses.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { printable } from '../../render/text.ts';
-import { getJson, jsonLines } from '../image/build/engine.ts';
+import { getJson, jsonLines } from '../images/build/engine.ts';
 import { CliError, type DaemonApi } from '../context.ts';
 import { apiPath, idOf } from '../resources.ts';
 import { mayRun, type Import } from './cluster.ts';

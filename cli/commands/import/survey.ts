@@ -3,7 +3,7 @@ import type { Node } from '../../../proto/http/docker-objects.ts';
 import type { Image } from '../../../proto/http/docker-responses.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import { sortedPairs } from '../../render/text.ts';
-import { getJson } from '../image/build/engine.ts';
+import { getJson } from '../images/build/engine.ts';
 import { apiPath } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { hostnameOf, readCluster, type Cluster, type Import } from './cluster.ts';

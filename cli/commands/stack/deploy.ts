@@ -7,7 +7,7 @@ import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { renderPlan } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
 import type { ArchiveHost } from '../volume/archives/port.ts';
-import type { DockerHost } from '../image/build/host.ts';
+import type { DockerHost } from '../images/build/host.ts';
 import { getStack } from '../compose/find-stack.ts';
 import { loadProject } from '../compose/project.ts';
 import { type CommandContext, usageError, isRefusal } from '../context.ts';

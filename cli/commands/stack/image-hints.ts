@@ -1,7 +1,7 @@
-import { loginRegistryOf } from '../../../common/pure/registry-auth.ts';
+import { loginRegistryOf } from '../../../common/pure/images/registry-auth.ts';
 import type { ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
-import { findOwnImage } from '../image/build/engine.ts';
+import { findOwnImage } from '../images/build/engine.ts';
 import type { ProjectImages } from './images.ts';
 
 /** Engines pass a registry's refusal on only as text, some with status 500. */

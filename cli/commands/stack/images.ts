@@ -1,17 +1,17 @@
-import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import type { DeployRequest } from '../../../proto/http/stacks.ts';
 import { basesOf, outsideImages, type Recipe, withBases } from '../../compose/build/recipes.ts';
 import { imageOf } from '../../compose/translate/service.ts';
 import { at, textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
-import { BaseImages } from '../image/build/base-images.ts';
-import { buildImages, type BuildParts, type BuiltImage } from '../image/build/build-images.ts';
-import { buildKeys, cloneAdvice, readInputs } from '../image/build/build-inputs.ts';
-import { type BuildSite, chooseSite, withPlatforms } from '../image/build/build-site.ts';
-import { ImageSender, type Push } from '../image/build/image-sender.ts';
-import { decideBuilds, type Decision, decisionLines } from '../image/build/reuse.ts';
-import { StackBuilds } from '../image/build/stack-builds.ts';
+import { BaseImages } from '../images/build/base-images.ts';
+import { buildImages, type BuildParts, type BuiltImage } from '../images/build/build-images.ts';
+import { buildKeys, cloneAdvice, readInputs } from '../images/build/build-inputs.ts';
+import { type BuildSite, chooseSite, withPlatforms } from '../images/build/build-site.ts';
+import { ImageSender, type Push } from '../images/build/image-sender.ts';
+import { decideBuilds, type Decision, decisionLines } from '../images/build/reuse.ts';
+import { StackBuilds } from '../images/build/stack-builds.ts';
 import { CliError, type DaemonApi } from '../context.ts';
 import { Lanes } from '../../../common/run/lanes.ts';
 

@@ -21,7 +21,7 @@ import {
   yesOption,
 } from '../../verbs.ts';
 import type { RollbackFlags } from './stacks.ts';
-import type { OutdatedFlags, StackUpdateFlags } from './updates.ts';
+import type { OutdatedFlags, StackUpdateFlags } from '../images/updates.ts';
 import { inProjectFolder, runOnProject } from '../compose/runner-options.ts';
 import type { StackWaitFlags } from './wait.ts';
 
@@ -75,7 +75,7 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
     .option('--check', 'exit with 1 if an image is outdated or unknown')
     .addOption(jsonOption())
     .action(async (name: string | undefined, flags: OutdatedFlags) => {
-      const { runOutdated } = await import('./updates.ts');
+      const { runOutdated } = await import('../images/updates.ts');
       await inProjectFolder(
         run,
         'reads',
@@ -187,7 +187,7 @@ function addWriteVerbs(stack: Command, run: RunBody): void {
     .option('--checkpoint', "copy the stack's data first, and change nothing if that fails")
     .option('--no-checkpoint', 'take no checkpoint')
     .action(async (name: string, services: string[], flags: StackUpdateFlags) => {
-      const { runStackUpdate } = await import('./updates.ts');
+      const { runStackUpdate } = await import('../images/updates.ts');
       await run((context, signal) => runStackUpdate(context, { name, services, flags }, signal));
     });
   addReleaseOptions(stack.command('rollback'))

@@ -1,6 +1,6 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { StackPaths } from '../../../proto/http/stack-paths.ts';
 import { readRecipes, type Recipe } from '../../compose/build/recipes.ts';

@@ -1,7 +1,7 @@
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { ComposeModel } from '../../compose/model.ts';
 import { printable } from '../../render/text.ts';
-import type { DockerHost } from '../image/build/host.ts';
+import type { DockerHost } from '../images/build/host.ts';
 import type { PreparedProject } from './project.ts';
 
 /** Adds a note if Docker Compose would give some container a proxy variable that its service does not set. */

@@ -1,8 +1,8 @@
-import { loginRegistryOf } from '../../../common/pure/registry-auth.ts';
+import { loginRegistryOf } from '../../../common/pure/images/registry-auth.ts';
 import type { ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { Recipe } from '../../compose/build/recipes.ts';
 import { textAt } from '../../render/json-fields.ts';
-import type { DockerHost } from '../image/build/host.ts';
+import type { DockerHost } from '../images/build/host.ts';
 
 /** `--with-registry-auth`: gives each service whose image is not built the client's login for its own registry. */
 export async function withLogins(

@@ -2,7 +2,7 @@ import type { OutcomeLine, RepairResult, VerifyResult } from '../../../proto/htt
 import { renderVerified } from './render/backup-checks.ts';
 import { printable } from '../../render/text.ts';
 import { shortSnapshot, timeWithAge } from './render/volume-backups.ts';
-import { jsonLines } from '../image/build/engine.ts';
+import { jsonLines } from '../images/build/engine.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, ConnectionError, usageError, type CommandContext } from '../context.ts';
 import { printJson } from '../resources.ts';

@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
 import { decodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { BuildUser } from '../../../proto/http/builds.ts';
 import type { ComposeProject } from '../load/load.ts';

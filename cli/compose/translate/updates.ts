@@ -1,5 +1,5 @@
-import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
-import { parseUpdateSchedule } from '../../../common/pure/update-schedule.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
+import { parseUpdateSchedule } from '../../../common/pure/images/update-schedule.ts';
 import type { ComposeModel } from '../model.ts';
 import type { Place } from './findings.ts';
 

@@ -26,7 +26,7 @@ import type {
   RemoveContainerOptions,
 } from '../../ports/engine-api.ts';
 import { ShoalError } from '../../pure/errors.ts';
-import { splitImageReference } from '../../pure/image-reference.ts';
+import { splitImageReference } from '../../pure/images/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
 import type { ActivationGuard } from './activation-guard.ts';
 import { refuseNewerFields } from './api-version.ts';

@@ -15,7 +15,7 @@ import type {
   NetworkDetails,
   PortBinding,
 } from '../../ports/engine-api.ts';
-import { imageIdentitySinceMinor } from '../../pure/image-reference.ts';
+import { imageIdentitySinceMinor } from '../../pure/images/image-reference.ts';
 import { isOlder } from '../../pure/engine-versions.ts';
 import { listOf, mapOf, member, numberOf, textMapOf, textOf, textsOf } from './parse.ts';
 import { isHiddenFromTraefik, proxiesAskedFor } from '../../pure/proxy-marks.ts';

@@ -7,7 +7,7 @@ import type {
   LayerSink,
   LocalImage,
 } from '../../ports/engine-images.ts';
-import { repositoryOf, splitImageReference } from '../../pure/image-reference.ts';
+import { repositoryOf, splitImageReference } from '../../pure/images/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
 import { usesContainerdStore } from '../../run/image-archive/layers.ts';
 import { loadImage } from '../../run/image-archive/load.ts';
@@ -19,7 +19,7 @@ import { digestLayer, sha256 } from './layer-digest.ts';
 import { listOf, member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
 import { engineError, type EngineCall, type EngineTransport } from './transport.ts';
 import { enginePullSilenceMs } from './limits.ts';
-import { isRegistryRefusal } from '../../pure/registry-auth.ts';
+import { isRegistryRefusal } from '../../pure/images/registry-auth.ts';
 import { awaitSignal } from '../../run/await-signal.ts';
 import { listTags } from './registry-tags.ts';
 import { unlessCode } from '../../run/failures.ts';

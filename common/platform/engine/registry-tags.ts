@@ -1,7 +1,7 @@
 // Lists a repository's tags by the OCI distribution specification, because the engine has no call for that.
 import { ShoalError } from '../../pure/errors.ts';
-import { repositoryOf } from '../../pure/image-reference.ts';
-import { authJson, loginRegistryOf } from '../../pure/registry-auth.ts';
+import { repositoryOf } from '../../pure/images/image-reference.ts';
+import { authJson, loginRegistryOf } from '../../pure/images/registry-auth.ts';
 import { member, textOf, textsOf } from './parse.ts';
 import { requestRegistry, trustOf, type RegistryResponse } from './registry-request.ts';
 

@@ -1,5 +1,5 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { registryOf } from '../../../common/pure/image-reference.ts';
+import { registryOf } from '../../../common/pure/images/image-reference.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type {
   ClusterApi,

@@ -5,8 +5,8 @@ import {
   digestOf,
   keeperRepository,
   repositoryOf,
-} from '../../../common/pure/image-reference.ts';
-import { hasCredentials, loginRegistryOf } from '../../../common/pure/registry-auth.ts';
+} from '../../../common/pure/images/image-reference.ts';
+import { hasCredentials, loginRegistryOf } from '../../../common/pure/images/registry-auth.ts';
 import { isGranted } from '../../../common/pure/access/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';

@@ -1,6 +1,6 @@
 // Limits a stack token's project. The request is checked before it is planned, because a plan would describe what it names.
 import { fileReferences } from '../../../common/pure/file-references.ts';
-import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';

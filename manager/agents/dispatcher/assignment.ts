@@ -21,7 +21,7 @@ import { fileDeployOf } from '../../releases/file-conflicts.ts';
 import { readinessChecksOf } from './readiness.ts';
 import { withPreviewLabel } from './preview-label.ts';
 import { volumesToSeed, assignedVolumes } from '../../volumes/rules/assigned.ts';
-import { withPin } from '../../specs/image-pin.ts';
+import { withPin } from '../../images/rules/image-pin.ts';
 import { keepsImage } from '../../lifecycle/image-holders.ts';
 import { startOrderOf } from './start-order.ts';
 import { logKeepingOf } from '../../logs/rules/log-keeping.ts';

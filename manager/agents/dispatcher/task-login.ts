@@ -1,4 +1,4 @@
-import { hasCredentials, loginRegistryOf } from '../../../common/pure/registry-auth.ts';
+import { hasCredentials, loginRegistryOf } from '../../../common/pure/images/registry-auth.ts';
 import { Table, TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskSpec } from '../../../proto/gen/specs.ts';
 import type { TaskRow } from '../../store/rows.ts';

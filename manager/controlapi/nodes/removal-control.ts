@@ -16,8 +16,8 @@ import { isLive, isTerminal, isUnplaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isReporting, nodeName } from '../../volumes/rules/copies.ts';
 import { holdersOfTree, treesInUse } from '../../volumes/rules/file-trees.ts';
-import { fetchOn, obstacleOf, platformOf, platformText } from '../images/image-copies.ts';
-import { holdersOf } from '../images/pushed-image.ts';
+import { fetchOn, obstacleOf, platformOf, platformText } from '../../images/pushed/image-copies.ts';
+import { holdersOf } from '../../images/pushed/pushed-image.ts';
 import { leavingVolumes } from './leaving-volumes.ts';
 import { findNode, type ManagersSeen } from './node.ts';
 

@@ -4,11 +4,11 @@ import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';
 import type { Write } from '../../leader/leader-writer.ts';
 import { versionsWithId } from '../../releases/contents.ts';
-import { imageUsers } from '../../releases/image-users.ts';
+import { imageUsers } from '../../images/pushed/rules/image-users.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { obstacleOf } from '../images/image-copies.ts';
-import { removeImageChange, rewrite } from '../images/pushed-image.ts';
+import { obstacleOf } from '../../images/pushed/image-copies.ts';
+import { removeImageChange, rewrite } from '../../images/pushed/pushed-image.ts';
 import type { RemovalParts } from './expire-volume.ts';
 
 /** Removes the images that were pushed for a stack, except those that a service runs or can roll back to. */

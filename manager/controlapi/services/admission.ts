@@ -51,7 +51,7 @@ import { withStandbys } from './standby-labels.ts';
 import { admitStandbys } from './standbys.ts';
 import { admitData } from './data.ts';
 import { withIsolation } from './isolation.ts';
-import { forcedPinWarnings, unpinOps } from '../../specs/image-pin.ts';
+import { forcedPinWarnings, unpinOps } from '../../images/rules/image-pin.ts';
 import { keepingPortsClosed } from '../../specs/private-ports.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */

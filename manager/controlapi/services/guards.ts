@@ -7,7 +7,7 @@ import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { isOpenOnPurpose } from '../../specs/access-guards.ts';
 import { bypassesOf } from '../../specs/guard-bypasses.ts';
-import { imageOf } from '../../specs/image-fetch.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 import { withGuardsOf } from '../../specs/kept-guards.ts';
 import { lostGuardsText, opens, successions } from '../../specs/lost-guards.ts';
 import { routeClaims } from '../../specs/routes.ts';

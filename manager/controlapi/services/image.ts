@@ -1,4 +1,8 @@
-import { canonicalTag, digestOf, repositoryOf } from '../../../common/pure/image-reference.ts';
+import {
+  canonicalTag,
+  digestOf,
+  repositoryOf,
+} from '../../../common/pure/images/image-reference.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { newPlacement, newPlatform, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { tagKey } from '../../store/tables/pushed-images.ts';
@@ -6,7 +10,7 @@ import type { StoreView } from '../../store/view.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isGranted, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import { storedSpecs } from '../../releases/owners.ts';
-import { imageOf } from '../../specs/image-fetch.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 import { servicesOfStack, stackOf } from '../../specs/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 

@@ -5,7 +5,7 @@ import { UpdateState } from '../../../proto/gen/objects.ts';
 import { deadlines } from '../../deadlines.ts';
 import { dataOfSpec } from '../../releases/data-record.ts';
 import { changesImage, databaseData } from '../../releases/database-changes.ts';
-import { imageOf } from '../../specs/image-fetch.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 import { shortName, stackOf } from '../../specs/stack.ts';
 import { findStep } from '../stacks/find-step.ts';
 import type { Nodes } from '../stacks/local-images.ts';

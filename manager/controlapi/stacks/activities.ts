@@ -5,10 +5,10 @@ import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
 import { imageFetchesClient } from '../../../proto/rpc/images.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { copiedVolumes } from '../../releases/checkpoints/scope.ts';
-import { needsOfRelease } from '../../releases/needed-fetches.ts';
+import { needsOfRelease } from '../../images/placement/rules/needed-fetches.ts';
 import { activeRelease } from '../../specs/stack.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
-import { pinnedImage } from '../../specs/image-pin.ts';
+import { pinnedImage } from '../../images/rules/image-pin.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StoreView } from '../../store/view.ts';
 

@@ -25,7 +25,7 @@ import type { Change } from '../../proposer/submit.ts';
 import { fileTables } from './plan-objects.ts';
 import { heldParts, withoutHistory } from '../../releases/checkpoints/held.ts';
 import { keptObjectOps, objectIdsOf } from './kept-objects.ts';
-import { removeConfinedChange } from '../images/pushed-image.ts';
+import { removeConfinedChange } from '../../images/pushed/pushed-image.ts';
 
 /** A client can read a verdict for at least this long, also if nothing is left of the stack. */
 const verdictKeptMs = 60_000;

@@ -1,6 +1,6 @@
 // Asks the node with a database's data which one-way step a new spec takes.
 import { stepBetween, type VersionStep } from '../../../common/pure/database-versions.ts';
-import { digestOf } from '../../../common/pure/image-reference.ts';
+import { digestOf } from '../../../common/pure/images/image-reference.ts';
 import { errorOf } from '../../../common/run/failures.ts';
 import { newImagePaths, type ImagePaths, type VolumeCopy } from '../../../proto/gen/objects.ts';
 import { imageFetchesClient } from '../../../proto/rpc/images.ts';
@@ -13,8 +13,8 @@ import {
   type DatabaseData,
   type KnownImages,
 } from '../../releases/database-changes.ts';
-import { fetchRequestOf, imageOf } from '../../specs/image-fetch.ts';
-import { pinnedImage } from '../../specs/image-pin.ts';
+import { fetchRequestOf, imageOf } from '../../images/rules/image-fetch.ts';
+import { pinnedImage } from '../../images/rules/image-pin.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf, homeNode, isReporting, nodeName } from '../../volumes/rules/copies.ts';

@@ -14,8 +14,8 @@ import type { StoreView } from '../../store/view.ts';
 import { deadlines } from '../../deadlines.ts';
 import { NodeRole, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
-import { fetchRequestOf, imageOf } from '../../specs/image-fetch.ts';
-import { unlessFailed } from '../images/unless-failed.ts';
+import { fetchRequestOf, imageOf } from '../../images/rules/image-fetch.ts';
+import { unlessFailed } from '../../images/unless-failed.ts';
 import type { PlanLookups } from './plan-lookups.ts';
 
 /** Nodes that are asked for an image. */

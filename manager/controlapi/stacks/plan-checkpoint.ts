@@ -28,7 +28,7 @@ import { slotUsesOf } from '../../volumes/rules/users.ts';
 import { commonMounts, databaseIn } from '../../volumes/rules/writers.ts';
 import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
-import { imageOf } from '../../specs/image-fetch.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 
 /** A release waits for a node that has been away for less than this, as during a reboot. */
 const briefAbsenceMs = 300_000;

@@ -39,7 +39,7 @@ import { askNodes } from '../volumes/survey.ts';
 import type { Nodes } from './local-images.ts';
 import type { Goal, PlanContext } from './plan.ts';
 import { keptImageOf } from '../../releases/kept-databases.ts';
-import { imageOf } from '../../specs/image-fetch.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 import { withImage } from './plan-images.ts';
 import { goalOfRelease } from './rollback.ts';
 import { volumeRow, volumesOfService } from '../../volumes/rules/users.ts';

@@ -1,18 +1,18 @@
 // Decides which image each service of a project runs.
 import type { ImageAnswer, Project, ProjectService } from '../../../proto/ports/stack-api.ts';
-import { canonicalTag, digestOf, registryOf } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf, registryOf } from '../../../common/pure/images/image-reference.ts';
 import type { ImageVersion } from '../../../proto/gen/objects.ts';
 import { newPlacement, type Platform, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { imageOf } from '../../specs/image-fetch.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 import { stackOf } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
-import { platformText } from '../images/image-copies.ts';
+import { platformText } from '../../images/pushed/image-copies.ts';
 import { isPushed, pushedVersion, type ImageUser } from '../services/image.ts';
 import { serviceNamed } from '../services/service.ts';
 import { isImageReference } from '../validate/image-reference.ts';
 import { dataRecord } from '../../releases/data-record.ts';
 import { databaseData } from '../../releases/database-changes.ts';
-import { pinnedImage, pinOf, unpinnedText } from '../../specs/image-pin.ts';
+import { pinnedImage, pinOf, unpinnedText } from '../../images/rules/image-pin.ts';
 
 /** Stands for an image that is yet to be built. A plan does not show it. */
 export const unbuiltId: string = `sha256:${'0'.repeat(64)}`;

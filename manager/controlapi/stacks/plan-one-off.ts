@@ -17,7 +17,7 @@ import { withSharedCopies } from './plan-policy.ts';
 import type { WantedService } from './plan-service.ts';
 import type { Goal, PlanContext } from './plan.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
-import { withPin } from '../../specs/image-pin.ts';
+import { withPin } from '../../images/rules/image-pin.ts';
 
 /** The other labels would give the one-off a route, a schedule, a backup or a name of its service. */
 const keptLabels: readonly string[] = [

@@ -1,7 +1,7 @@
 // Asks before a deploy or a rollback gives a database's data an image that is a one-way step away.
 import { stepBetween, stepText, whyForbidden } from '../../../common/pure/database-versions.ts';
 import { serverOfImage } from '../../../common/pure/databases.ts';
-import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import { Table, type DataRollback } from '../../../proto/gen/objects.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
@@ -16,7 +16,7 @@ import {
 } from '../../releases/database-changes.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 import { keptImageOf } from '../../releases/kept-databases.ts';
-import { imageOf } from '../../specs/image-fetch.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 import { allReleases, keptCheckpoints, partsOf } from '../../specs/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { withErrors } from './checked-plan.ts';

@@ -23,7 +23,7 @@ import {
   keptCheckpoints,
   allReleases,
 } from '../../specs/stack.ts';
-import { withTried } from '../../releases/updates/checks.ts';
+import { withTried } from '../../images/updates/rules/checks.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -36,7 +36,7 @@ import {
   servicesOfStack,
   allReleases,
 } from '../../specs/stack.ts';
-import { withSetByHand } from '../../releases/updates/checks.ts';
+import { withSetByHand } from '../../images/updates/rules/checks.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
 import { networksOf } from '../../specs/host-sharing.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
@@ -64,7 +64,7 @@ import { withoutServices } from '../../releases/commands.ts';
 import { putRecord } from '../variables/plan-variables.ts';
 import { currentData } from '../../releases/data-record.ts';
 import { objectsOfStack } from './cleanup.ts';
-import { unpinOps } from '../../specs/image-pin.ts';
+import { unpinOps } from '../../images/rules/image-pin.ts';
 import { withoutHistory } from '../../releases/checkpoints/held.ts';
 import { busyText, requestObstacle } from './busy.ts';
 import { objectIdsOf } from './kept-objects.ts';

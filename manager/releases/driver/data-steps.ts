@@ -19,7 +19,7 @@ import { checkTransition } from '../../volumes/transition/check.ts';
 import { backwardTransition, forwardTransition } from '../../volumes/transition/of-release.ts';
 import type { Finding } from '../../volumes/transition/transition.ts';
 import { currentData, knownImages } from '../data-record.ts';
-import { needsOfRelease } from '../needed-fetches.ts';
+import { needsOfRelease } from '../../images/placement/rules/needed-fetches.ts';
 import { faultWith } from '../progress.ts';
 import {
   isChanged,
@@ -35,7 +35,7 @@ import { databaseData, leavesDirectory, stepOf } from '../database-changes.ts';
 import { databasesToKeep } from '../kept-databases.ts';
 import { loginsToKeep } from '../kept-logins.ts';
 import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
-import { imageOf } from '../../specs/image-fetch.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 import type { Stage } from './stages.ts';
 
 /** Bounds what a rollback of many services adds to its verdict. */

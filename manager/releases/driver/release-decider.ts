@@ -12,7 +12,7 @@ import { scanCost } from '../../orchestrator/slot/chunks.ts';
 import { verdictOf } from '../../orchestrator/verdict/verdict.ts';
 import type { ImageFetches } from '../../orchestrator/update/image-needs.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
-import { needsOfRelease } from '../needed-fetches.ts';
+import { needsOfRelease } from '../../images/placement/rules/needed-fetches.ts';
 import {
   evidenceOf,
   faultWith,

@@ -20,7 +20,7 @@ import {
 import { deadlineOf } from '../deadline.ts';
 import { type PartProgress, type ReleaseEvidence, afterFailure, faultWith } from '../progress.ts';
 import { withFinalTally } from '../release-traffic.ts';
-import { withTried } from '../updates/checks.ts';
+import { withTried } from '../../images/updates/rules/checks.ts';
 import { verdictDraft } from '../verdict.ts';
 import type { Scope } from './steps.ts';
 

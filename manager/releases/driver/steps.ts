@@ -30,7 +30,7 @@ import { dormantLabelsOf } from '../../specs/label-sets.ts';
 import { admitService, type AdmissionParts } from '../../controlapi/services/admission.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { VerbLabel } from '../../../common/pure/labels.ts';
-import { withTried } from '../updates/checks.ts';
+import { withTried } from '../../images/updates/rules/checks.ts';
 import { loginsInUse, withHeldGuards, withNewGuards } from '../guards.ts';
 import { returnOps } from '../returnable.ts';
 import { outgoingIds } from './route-handover.ts';

@@ -7,7 +7,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ReleaseVerdict, VolumeFailover } from '../../../proto/http/notifiers.ts';
 import type { ImageNotice, TagNotice } from '../../../proto/http/updates.ts';
-import { undoAdvice, imageNotice, tagNotice } from '../../releases/updates/views.ts';
+import { undoAdvice, imageNotice, tagNotice } from '../../images/updates/rules/views.ts';
 import { releaseSentence } from '../../releases/verdict.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName } from '../../volumes/rules/copies.ts';

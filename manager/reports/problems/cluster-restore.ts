@@ -7,7 +7,7 @@ import {
   isHeldByRestore,
   isRestoring,
 } from '../../store/cluster-restore.ts';
-import { lostImage } from '../../specs/lost-image.ts';
+import { lostImage } from '../../images/rules/lost-image.ts';
 import type { StoreView } from '../../store/view.ts';
 import { clusterSubject, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 

@@ -1,9 +1,9 @@
-import { dayMs } from '../../../common/pure/update-schedule.ts';
+import { dayMs } from '../../../common/pure/images/update-schedule.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { dueImage, triedText } from '../../releases/updates/checks.ts';
-import { whyUnauthorized } from '../../releases/updates/obstacles.ts';
-import { watchedGroups } from '../../releases/updates/tags.ts';
-import { updateCommand } from '../../releases/updates/views.ts';
+import { dueImage, triedText } from '../../images/updates/rules/checks.ts';
+import { whyUnauthorized } from '../../images/updates/rules/obstacles.ts';
+import { watchedGroups } from '../../images/updates/rules/tags.ts';
+import { updateCommand } from '../../images/updates/rules/views.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 
 const failingMsMin = 3 * dayMs;

@@ -1,9 +1,9 @@
-import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { holdersOfContent } from '../../releases/contents.ts';
-import { nodesRunning } from '../../releases/image-users.ts';
-import { lostImage } from '../../specs/lost-image.ts';
+import { nodesRunning } from '../../images/pushed/rules/image-users.ts';
+import { lostImage } from '../../images/rules/lost-image.ts';
 import { previousRevision } from '../../specs/previous-revision.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';

@@ -1,7 +1,7 @@
-import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { spareNeeds } from '../../volumes/placement/spare-needs.ts';
-import { pinnedImage } from '../../specs/image-pin.ts';
+import { spareNeeds } from '../../images/placement/rules/spare-needs.ts';
+import { pinnedImage } from '../../images/rules/image-pin.ts';
 import { serviceSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 

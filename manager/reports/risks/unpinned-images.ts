@@ -1,4 +1,4 @@
-import { unpinnedText } from '../../specs/image-pin.ts';
+import { unpinnedText } from '../../images/rules/image-pin.ts';
 import { serviceSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 

@@ -10,7 +10,7 @@ import {
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { imageOf } from '../../specs/image-fetch.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 import { compareText } from '../../store/order.ts';
 import { replicasUnder } from '../../store/replicas.ts';
 

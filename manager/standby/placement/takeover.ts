@@ -1,5 +1,5 @@
 // What keeps a standby that is in sync from taking over.
-import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import { holdersOfContent } from '../../releases/contents.ts';

@@ -7,7 +7,7 @@ import {
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
-/** The digest of a service's image, where its spec has none. See `manager/specs/image-pin.ts`. */
+/** The digest of a service's image, where its spec has none. See `manager/images/rules/image-pin.ts`. */
 export interface ImagePinRow extends BaseRow {
   readonly spec: ImagePinSpec;
   readonly specVersion: number;

@@ -1,6 +1,6 @@
 // Which services run a database server on which directory, and whether that is known or guessed.
 import { runsOnlyTools, serverOfImage } from '../../../common/pure/databases.ts';
-import { splitImageReference } from '../../../common/pure/image-reference.ts';
+import { splitImageReference } from '../../../common/pure/images/image-reference.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackOf } from '../../specs/stack.ts';

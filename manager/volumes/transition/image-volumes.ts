@@ -1,5 +1,5 @@
 // What a plan says about the volumes that only an image declares.
-import { imageOf } from '../../specs/image-fetch.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 import { imageVolumesOf, unkeptPathsOf } from '../rules/slots.ts';
 import { declaredPaths, type Finding, type Transition } from './transition.ts';
 

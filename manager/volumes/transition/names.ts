@@ -1,6 +1,6 @@
 // Data that a service finds only under its former name or host name.
 import { databaseAtPath, hostnameInData } from '../../../common/pure/databases.ts';
-import { splitImageReference } from '../../../common/pure/image-reference.ts';
+import { splitImageReference } from '../../../common/pure/images/image-reference.ts';
 import { containerPathOf, volumeNameAt } from '../../../common/pure/image-volumes.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { copiesOf } from '../rules/copies.ts';

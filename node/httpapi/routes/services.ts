@@ -1,5 +1,5 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { registryOf } from '../../../common/pure/image-reference.ts';
+import { registryOf } from '../../../common/pure/images/image-reference.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import type { ClusterApi, ServiceView } from '../../../proto/ports/cluster-api.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';

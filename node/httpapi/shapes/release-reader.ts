@@ -1,4 +1,4 @@
-import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
 import { checkpointSecondsMax } from '../../../common/pure/checkpoint-limits.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';

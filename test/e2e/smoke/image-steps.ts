@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { keeperTag } from '../../../common/pure/image-reference.ts';
+import { keeperTag } from '../../../common/pure/images/image-reference.ts';
 import type { Host } from '../../integration/testbed/host.ts';
 import { outputOf } from '../lib/clients.ts';
 import { eventually } from '../lib/shoal-node.ts';

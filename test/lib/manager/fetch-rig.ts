@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect } from 'vitest';
 
-import { ImageFetcher } from '../../../manager/releases/driver/image-fetcher.ts';
+import { ImageFetcher } from '../../../manager/images/placement/image-fetcher.ts';
 import { ReleasesRig } from './releases-rig.ts';
 
 /** Releases whose leader has the nodes fetch images first. */

@@ -1,8 +1,8 @@
 // A cluster with a registry whose tags move, and with the leader's update schedules.
 import { expect } from 'vitest';
 import { systemCalendar as calendar } from '../../../common/platform/calendar.ts';
-import { newerTags } from '../../../common/pure/tag-versions.ts';
-import { UpdateScheduler } from '../../../manager/controlapi/updates/schedule-job.ts';
+import { newerTags } from '../../../common/pure/images/tag-versions.ts';
+import { UpdateScheduler } from '../../../manager/images/updates/schedule-job.ts';
 import { newVerdicts } from '../../../manager/reports/notify/verdicts.ts';
 import { imageUpdateFindings } from '../../../manager/reports/problems/image-updates.ts';
 import {

@@ -6,7 +6,7 @@ import { sha256 } from '../../../common/platform/engine/layer-digest.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { MemoryDisk } from '../../lib/fakes/memory-disk.ts';
 import { LayerDirectory } from '../../../common/platform/layer-directory.ts';
-import type { DockerHost } from '../../../cli/commands/image/build/host.ts';
+import type { DockerHost } from '../../../cli/commands/images/build/host.ts';
 import type { ProjectDisk } from '../../../cli/compose/paths/disk.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { notFaked } from '../../lib/fakes/not-faked.ts';

@@ -14,7 +14,7 @@ import { runDeploy } from '../../../cli/commands/stack/deploy.ts';
 import { runStackMaintenance } from '../../../cli/commands/stack/maintenance.ts';
 import { runStackRm } from '../../../cli/commands/stack/remove.ts';
 import { runStackRollback } from '../../../cli/commands/stack/stacks.ts';
-import { runOutdated, runStackUpdate } from '../../../cli/commands/stack/updates.ts';
+import { runOutdated, runStackUpdate } from '../../../cli/commands/images/updates.ts';
 import { runVolumeBackup } from '../../../cli/commands/volume/backups.ts';
 import { runVolumeAdopt, runVolumeRecover } from '../../../cli/commands/volume/home.ts';
 import { runVolumeMove } from '../../../cli/commands/volume/move.ts';

@@ -1,4 +1,4 @@
-import { imageOf } from '../../../manager/specs/image-fetch.ts';
+import { imageOf } from '../../../manager/images/rules/image-fetch.ts';
 import { activeRelease, stackOf } from '../../../manager/specs/stack.ts';
 import type { ServiceEvent, StoreEvent } from '../../../manager/store/events.ts';
 import { CheckpointState, Table, type Release } from '../../../proto/gen/objects.ts';

@@ -5,7 +5,7 @@ import { inScene } from './calm-world.ts';
 import { drivers, type Driver, type Place } from './drivers.ts';
 import { holds, type Hold } from './holds.ts';
 import type { Scene } from './scene.ts';
-import { whyScheduleWaits } from '../../../manager/releases/updates/obstacles.ts';
+import { whyScheduleWaits } from '../../../manager/images/updates/rules/obstacles.ts';
 
 /** How long a second operation gets to take effect, and how long its effect gets to harm the first. */
 const [effectMs, harmMs] = [20_000, 5000];

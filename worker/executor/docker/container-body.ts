@@ -26,7 +26,7 @@ import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { taskName } from './names.ts';
 import type { Attachment } from './task-attachments.ts';
 import { jsonInteger } from '../../../common/pure/wide-integer.ts';
-import { digestOf } from '../../../common/pure/image-reference.ts';
+import { digestOf } from '../../../common/pure/images/image-reference.ts';
 
 /**
  * Builds the container create request for `assignment`, as swarm mode would. It includes only the

@@ -46,7 +46,7 @@ import type { ResolverRedirects } from './resolver-redirects.ts';
 import { withShares } from './shared-body.ts';
 import { engineAttachmentsOf } from './task-attachments.ts';
 import type { TaskResolvConf } from './task-resolv-conf.ts';
-import type { PushedImages } from '../pushed/pushed-images.ts';
+import type { PushedImages } from '../../images/pushed/pushed-images.ts';
 import { withTrees, type TaskTrees } from './tree-mounts.ts';
 import { checkImageProxies } from './image-proxies.ts';
 import { replacementBody } from './replacement-body.ts';

@@ -1,10 +1,10 @@
 import type { ImageDetails, PullProgress } from '../../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { isFromRegistry } from '../../../common/pure/image-reference.ts';
+import { isFromRegistry } from '../../../common/pure/images/image-reference.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
-import { isDiskFull, withRoom, type Expect, type ImageRoomParts } from '../image-room.ts';
-import type { PulledImages } from '../pulled/pulled-images.ts';
+import { isDiskFull, withRoom, type Expect, type ImageRoomParts } from '../../images/image-room.ts';
+import type { PulledImages } from '../../images/pulled/pulled-images.ts';
 import { pullFailure } from './pull-failure.ts';
 import { PullProgressText } from './pull-progress.ts';
 import { TagRefresh, type TagRefreshParts } from './tag-refresh.ts';

@@ -1,12 +1,12 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineApi, PullProgress } from '../../../common/ports/engine-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { registryOf } from '../../../common/pure/image-reference.ts';
+import { registryOf } from '../../../common/pure/images/image-reference.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
 import { deadlines } from '../../deadlines.ts';
-import { isDiskFull } from '../image-room.ts';
+import { isDiskFull } from '../../images/image-room.ts';
 
 const tagRefreshPauseMs = 60_000;
 

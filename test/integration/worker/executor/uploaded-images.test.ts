@@ -5,9 +5,9 @@ import { expect, test } from 'vitest';
 
 import { EngineClient } from '../../../../common/platform/engine/client.ts';
 import { imageStreams } from '../../../../common/ports/engine-images.ts';
-import { keeperTag } from '../../../../common/pure/image-reference.ts';
+import { keeperTag } from '../../../../common/pure/images/image-reference.ts';
 import { tarFile } from '../../../../common/run/image-archive/tar.ts';
-import { imageServer } from '../../../../worker/executor/pushed/image-server.ts';
+import { imageServer } from '../../../../worker/images/pushed/image-server.ts';
 import { hasContainerdStore, startDockerd } from '../../lib/dockerd.ts';
 
 const { signal } = new AbortController();

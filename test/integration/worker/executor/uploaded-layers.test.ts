@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { EngineImageClient } from '../../../../common/platform/engine/image-client.ts';
 import { imageStreams } from '../../../../common/ports/engine-images.ts';
 import { tarFile } from '../../../../common/run/image-archive/tar.ts';
-import { imageServer } from '../../../../worker/executor/pushed/image-server.ts';
+import { imageServer } from '../../../../worker/images/pushed/image-server.ts';
 
 const json = (value) => Buffer.from(JSON.stringify(value));
 const digest = (bytes) => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;

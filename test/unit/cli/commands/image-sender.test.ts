@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { DaemonError } from '../../../../cli/commands/context.ts';
-import { ImageSender } from '../../../../cli/commands/image/build/image-sender.ts';
+import { ImageSender } from '../../../../cli/commands/images/build/image-sender.ts';
 
 const refuse = (status, text) => () => Promise.reject(new DaemonError(status, text));
 

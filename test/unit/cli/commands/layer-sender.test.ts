@@ -2,15 +2,15 @@
 import { describe, expect, test } from 'vitest';
 
 import { DaemonError } from '../../../../cli/commands/context.ts';
-import { ImageExports } from '../../../../cli/commands/image/build/image-exports.ts';
-import { LayerSender } from '../../../../cli/commands/image/build/layer-sender.ts';
+import { ImageExports } from '../../../../cli/commands/images/build/image-exports.ts';
+import { LayerSender } from '../../../../cli/commands/images/build/layer-sender.ts';
 import { sha256 } from '../../../../common/platform/engine/layer-digest.ts';
 import { LayerDirectory } from '../../../../common/platform/layer-directory.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { message, writeLayers } from '../../../../common/run/image-archive/layer-transfer.ts';
 import { jsonFile, tarFile } from '../../../../common/run/image-archive/tar.ts';
-import { ask } from '../../../../manager/controlapi/images/image-copies.ts';
+import { ask } from '../../../../manager/images/pushed/image-copies.ts';
 import { admin, appLayer, imageOf, newDisk, node, signal } from '../../../lib/layer-nodes.ts';
 
 const base = Buffer.alloc(200_000, 'base');

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { BuildOutput } from '../../../../cli/commands/image/build/build-output.ts';
+import { BuildOutput } from '../../../../cli/commands/images/build/build-output.ts';
 import { scanDockerfile } from '../../../../cli/compose/build/dockerfile.ts';
 import { IgnoreRules } from '../../../../cli/compose/build/dockerignore.ts';
 import { readRecipes } from '../../../../cli/compose/build/recipes.ts';

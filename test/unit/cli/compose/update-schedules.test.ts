@@ -10,8 +10,11 @@ import {
   versionOfTag,
   whyForbidden,
 } from '../../../../common/pure/database-versions.ts';
-import { newerTags } from '../../../../common/pure/tag-versions.ts';
-import { isWindowOpen, parseUpdateSchedule } from '../../../../common/pure/update-schedule.ts';
+import { newerTags } from '../../../../common/pure/images/tag-versions.ts';
+import {
+  isWindowOpen,
+  parseUpdateSchedule,
+} from '../../../../common/pure/images/update-schedule.ts';
 
 const keyed = (updates) => ({ 'x-shoal': { updates } });
 const translate = (services, updates?) =>

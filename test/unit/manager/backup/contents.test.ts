@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { restoreContents } from '../../../../manager/backup/contents.ts';
-import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
+import { pushChange } from '../../../../manager/images/pushed/pushed-image.ts';
 import { restoreFindings } from '../../../../manager/reports/problems/cluster-restore.ts';
 import { newImageVersion } from '../../../../proto/gen/objects.ts';
 import { RestoreRig } from '../../../lib/manager/restore-rig.ts';

@@ -5,7 +5,7 @@ import { JsonFields } from '../../../../common/pure/json-fields.ts';
 import { VerbLabel } from '../../../../common/pure/labels.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { withImage } from '../../../../manager/controlapi/stacks/plan-images.ts';
-import { isSetByHand } from '../../../../manager/releases/updates/tags.ts';
+import { isSetByHand } from '../../../../manager/images/updates/rules/tags.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import {
   newVolumeCopy,

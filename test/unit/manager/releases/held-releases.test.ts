@@ -1,9 +1,6 @@
 import { expect, test } from 'vitest';
-import { canonicalTag } from '../../../../common/pure/image-reference.ts';
-import {
-  pushChange,
-  removeImageChange,
-} from '../../../../manager/controlapi/images/pushed-image.ts';
+import { canonicalTag } from '../../../../common/pure/images/image-reference.ts';
+import { pushChange, removeImageChange } from '../../../../manager/images/pushed/pushed-image.ts';
 import { removeServiceChange } from '../../../../manager/controlapi/services/service.ts';
 import { objectsOfStack } from '../../../../manager/controlapi/stacks/cleanup.ts';
 import { chooseInstant } from '../../../../manager/controlapi/stacks/plan-data-rollback.ts';

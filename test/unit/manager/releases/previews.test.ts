@@ -4,7 +4,7 @@ import { expiresSeconds, withOwnVolumes } from '../../../../cli/commands/stack/p
 import { renderPlan, renderStackList } from '../../../../cli/commands/stack/render/stacks.ts';
 import { previewLabel } from '../../../../common/pure/previews.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
-import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
+import { pushChange } from '../../../../manager/images/pushed/pushed-image.ts';
 import { PreviewExpiry } from '../../../../manager/controlapi/previews/expiry-job.ts';
 import { listStacks } from '../../../../manager/releases/views.ts';
 import { previewFindings } from '../../../../manager/reports/problems/previews.ts';

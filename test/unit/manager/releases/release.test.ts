@@ -6,7 +6,7 @@ import { PendingView } from '../../../../manager/store/pending-view.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import { describe, expect, it } from 'vitest';
-import { imageUsers } from '../../../../manager/releases/image-users.ts';
+import { imageUsers } from '../../../../manager/images/pushed/rules/image-users.ts';
 import { deadlines } from '../../../../manager/deadlines.ts';
 import { clusterSamples } from '../../../../manager/reports/metrics/cluster-samples.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';

@@ -7,7 +7,7 @@ import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
 import { VolumeMoveControl } from '../../../../manager/controlapi/volumes/volume-move-control.ts';
 import { takeoverObstacle } from '../../../../manager/standby/placement/takeover.ts';
 import { careForPairs } from '../../../../manager/standby/jobs/care-job.ts';
-import { keepStandbyImages } from '../../../../manager/volumes/standby/image-job.ts';
+import { keepStandbyImages } from '../../../../manager/images/placement/standby-images.ts';
 import { withSwaps } from '../../../../manager/standby/jobs/swap-runner.ts';
 import { VolumeKeeper } from '../../../../manager/volumes/volume-keeper.ts';
 import { newKeptCopy, NodeState, VolumeOperationKind } from '../../../../proto/gen/objects.ts';

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
 
 import { nodeStatusOp } from '../../../../manager/agents/dispatcher/status-reports.ts';
-import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
-import { layerRights, pushedFor } from '../../../../manager/controlapi/images/pushed-for.ts';
+import { pushChange } from '../../../../manager/images/pushed/pushed-image.ts';
+import { layerRights, pushedFor } from '../../../../manager/images/pushed/pushed-for.ts';
 import {
   releaseStatusFor,
   stackFor,

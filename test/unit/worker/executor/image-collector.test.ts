@@ -2,11 +2,11 @@
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { expect, onTestFinished, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { imageUseTest } from '../../../../common/pure/image-use.ts';
+import { imageUseTest } from '../../../../common/pure/images/image-use.ts';
 import { newImageList } from '../../../../proto/gen/images.ts';
 import { Images } from '../../../../worker/executor/docker/images.ts';
-import { ImageCollector } from '../../../../worker/executor/pulled/image-collector.ts';
-import { PulledImages } from '../../../../worker/executor/pulled/pulled-images.ts';
+import { ImageCollector } from '../../../../worker/images/pulled/image-collector.ts';
+import { PulledImages } from '../../../../worker/images/pulled/pulled-images.ts';
 import { ThresholdWatch } from '../../../../worker/disk/threshold-watch.ts';
 import { diskOwner, diskWith } from '../../../lib/disk-owner.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newSparePull } from '../../../../proto/gen/images.ts';
-import { sparePullCalls } from '../../../../worker/executor/pulled/spare-pulls.ts';
+import { sparePullCalls } from '../../../../worker/images/pulled/spare-pulls.ts';
 import { diskOwner, diskWith } from '../../../lib/disk-owner.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 

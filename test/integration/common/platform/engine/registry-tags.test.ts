@@ -10,8 +10,8 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 
 import { listTags } from '../../../../../common/platform/engine/registry-tags.ts';
-import { encodeRegistryAuth } from '../../../../../common/pure/registry-auth.ts';
-import { newerTags } from '../../../../../common/pure/tag-versions.ts';
+import { encodeRegistryAuth } from '../../../../../common/pure/images/registry-auth.ts';
+import { newerTags } from '../../../../../common/pure/images/tag-versions.ts';
 import { freePort } from '../../../../lib/sockets.ts';
 import { Registry, registryLogin } from '../../../lib/registry.ts';
 

@@ -1,0 +1,33 @@
+// A schedule's release gives way to a person's. Once it has changed a service it finishes, because a migration must not be cut short.
+import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
+import { ReleaseState, Table, type Release } from '../../../proto/gen/objects.ts';
+import { onStack, rulingOn } from '../../operations/ruling.ts';
+import type { Change } from '../../proposer/submit.ts';
+import { withEffects } from '../../releases/checkpoints/advice.ts';
+import { afterFailure, faultWith } from '../../releases/progress.ts';
+import { partsOf, readStep } from '../../specs/stack.ts';
+import { verdictDraft } from '../../releases/verdict.ts';
+import type { StoreView } from '../../store/view.ts';
+import { stalePlan } from '../../controlapi/stacks/staging.ts';
+
+export function yieldingRelease(view: StoreView, stack: string): Release | undefined {
+  return rulingOn(view, onStack('deploy', stack)).interrupted.find(({ release }) => release)
+    ?.release;
+}
+
+/** @throws ShoalError `conflict` if the release has moved on */
+export function yieldChange(view: StoreView, name: string, nowMs: number): Change<void> {
+  const [stack, release] = [view.row(Table.stacks, name), yieldingRelease(view, name)];
+  if (!stack || !release) throw stalePlan(name);
+  const draft = verdictDraft(stack, {
+    ...afterFailure(release, faultWith('', unchangedBecause('it gave way to a deploy')), nowMs),
+    state: ReleaseState.releaseRolledBack,
+    endedAtMs: nowMs,
+    checkpoint: withEffects(view, release),
+  });
+  return {
+    ...draft,
+    reads: [...draft.reads, ...partsOf(view, release).map(readStep)],
+    result: undefined,
+  };
+}
