@@ -5,7 +5,7 @@ import { Command, CommanderError, Option } from 'commander';
 import { packageCommit, packageVersion } from '../common/platform/package-version.ts';
 import { addAccessVerbs } from './commands/access/options.ts';
 import { decodeArguments } from './arguments.ts';
-import { addBackupVerbs } from './commands/backup/options.ts';
+import { addBackupVerbs } from './commands/backups/options.ts';
 import { addClusterVerbs } from './commands/cluster/options.ts';
 import { addComposeVerbs } from './commands/compose/options.ts';
 import { describeCommand } from './describe-command.ts';

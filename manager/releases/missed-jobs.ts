@@ -1,5 +1,5 @@
 // Finds the jobs of a stack, such as migrations, whose work its data lacks.
-import { replacedAtMs } from '../../common/pure/replaced-content.ts';
+import { replacedAtMs } from '../../common/pure/backups/replaced-content.ts';
 import {
   JobRunState,
   Table,

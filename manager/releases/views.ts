@@ -43,7 +43,7 @@ import { isVisiblePreview, previewView } from './previews.ts';
 import { probedOf, probeWarning } from './route-probes.ts';
 import { checkpointView } from './checkpoints/views.ts';
 import { dataProgress, isUndoable } from './data-rollback.ts';
-import { unsavedDataWarning } from '../volumes/rules/unsaved-data.ts';
+import { unsavedDataWarning } from '../backups/rules/unsaved-data.ts';
 import { failureAdvice } from './checkpoints/advice.ts';
 import { awaitedNodeText } from './checkpoints/scope.ts';
 import { unexitedJobs } from './waiting.ts';

@@ -16,7 +16,7 @@ import { watchTables, type Subscribe } from '../leader/jobs.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { TreeRow } from '../store/tables/file-trees.ts';
 import type { StoreView } from '../store/view.ts';
-import type { TreeCopies } from '../volumes/backup/content-backup.ts';
+import type { TreeCopies } from '../backups/cluster/content-backup.ts';
 import { submitAnyway, type Change, type SubmitParts } from '../proposer/submit.ts';
 import type { TreeArchives } from './tree-archives.ts';
 import { expiryChange, holderChange } from './tree-changes.ts';

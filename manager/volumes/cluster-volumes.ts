@@ -1,9 +1,9 @@
 import { VolumeOperationKind } from '../../proto/gen/objects.ts';
 import { catchUp, runJobs } from '../leader/jobs.ts';
 import { moveRunner } from './moves/move-runner.ts';
-import { BackupScheduler, type BackupSchedulerParts } from './backup/backup-scheduler.ts';
-import { restoreRunner } from './backup/restore-runner.ts';
-import { followState } from './backup/state-follower.ts';
+import { BackupScheduler, type BackupSchedulerParts } from '../backups/volumes/backup-scheduler.ts';
+import { restoreRunner } from '../backups/volume-restore/restore-runner.ts';
+import { followState } from '../backups/cluster/state-follower.ts';
 import type { OperationRunners } from './operation.ts';
 import { afterPullingImages } from '../images/placement/pull-images.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';

@@ -11,23 +11,23 @@ import {
   describeRestore,
   managersIn,
   type RestoreSetting,
-} from '../../manager/backup/restore-plan.ts';
-import type { RestoreOrder } from '../../manager/backup/restore-record.ts';
-import type { BackupState } from '../../manager/backup/restore.ts';
+} from '../../manager/backups/cluster-restore/restore-plan.ts';
+import type { RestoreOrder } from '../../manager/backups/cluster-restore/restore-record.ts';
+import type { BackupState } from '../../manager/backups/cluster-restore/restore.ts';
 import {
   chooseState,
   surveyLocation,
   type LocationReader,
   type Survey,
-} from '../../manager/backup/survey.ts';
+} from '../../manager/backups/cluster-restore/survey.ts';
 import { trustOf } from '../../manager/ca/issuing.ts';
-import { checkedStorage } from '../../manager/controlapi/volumes/repository-spec.ts';
+import { checkedStorage } from '../../manager/backups/repository/repository-spec.ts';
 import type { NodeRow } from '../../manager/store/rows.ts';
-import type { BackupStorage } from '../../manager/volumes/backup/repositories.ts';
+import type { BackupStorage } from '../../manager/backups/repository/repositories.ts';
 import type { ResticRepository } from '../../proto/gen/backups.ts';
 import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
-import { describeSnapshot, validOnly } from '../../worker/volumes/backup/snapshots.ts';
-import { Restic } from '../../worker/volumes/platform/backup/restic.ts';
+import { describeSnapshot, validOnly } from '../../worker/backups/snapshots.ts';
+import { Restic } from '../../worker/backups/platform/restic.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import {
   chooseAdvertiseAddress,

@@ -5,16 +5,19 @@ import type { RestoreRequest } from '../../proto/ports/node-control.ts';
 import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
 import { newId, type NodeId, type SetId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
-import { separateFromOriginal } from '../../manager/backup/rehearsal.ts';
-import { beginRestore, type RestoreOrder } from '../../manager/backup/restore-record.ts';
+import { separateFromOriginal } from '../../manager/backups/cluster-restore/rehearsal.ts';
+import {
+  beginRestore,
+  type RestoreOrder,
+} from '../../manager/backups/cluster-restore/restore-record.ts';
 import {
   applyChanges,
   loadBackupState,
   takeOver,
   type BackupState,
   type Restorer,
-} from '../../manager/backup/restore.ts';
-import { encodeSnapshot } from '../../manager/backup/take.ts';
+} from '../../manager/backups/cluster-restore/restore.ts';
+import { encodeSnapshot } from '../../manager/backups/cluster/take.ts';
 import { createAuthority, issueNode } from '../../manager/ca/authority.ts';
 import { trustOf } from '../../manager/ca/issuing.ts';
 import { toPem } from '../../manager/ca/pem.ts';

@@ -31,7 +31,7 @@ import { bindUdp } from '../../worker/network/kernel/node-datagrams.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
 import { SnapshottingHost } from './standby-host.ts';
 import type { VolumePorts } from '../../worker/volumes/node-volumes.ts';
-import { hostBackupPorts } from '../../worker/volumes/platform/backup/backup-ports.ts';
+import { hostBackupPorts } from '../../worker/backups/platform/backup-ports.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { RsyncCopier } from '../../worker/volumes/platform/rsync-copier.ts';
 import { readDisk } from '../../common/platform/read-disk.ts';

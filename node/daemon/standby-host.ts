@@ -1,7 +1,7 @@
 import type { DiskRoom } from '../../common/ports/disk-room.ts';
 import type { CopySpec, CopyStep } from '../../proto/ports/standby-host.ts';
 import { DrbdHost } from '../../worker/standby/platform/drbd-host.ts';
-import { DmSnapshots } from '../../worker/volumes/platform/backup/dm-snapshots.ts';
+import { DmSnapshots } from '../../worker/backups/platform/dm-snapshots.ts';
 
 /** The DRBD driver with the snapshots of backups, which give way to the steps that change a copy's device. */
 export class SnapshottingHost extends DrbdHost {

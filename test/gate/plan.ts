@@ -34,12 +34,12 @@ export const lists = {
   ],
   'current-nats': ['integration/manager/reports/events/publisher'],
   'current-restic': [
-    'integration/worker/volumes/backup/{*restic,backup-jobs.long,checks,damaged-restore.long}',
-    'integration/worker/volumes/backup/{checkpoints.long,shared-repository,snapshot-files}',
+    'integration/worker/backups/{*restic,backup-jobs.long,checks,damaged-restore.long}',
+    'integration/worker/backups/{checkpoints.long,shared-repository,snapshot-files}',
   ],
   'rust-coreutils': [
     'integration/worker/volumes/{move,archives}*',
-    'integration/worker/volumes/backup/{shadow-copies,backup-files,path-files}*',
+    'integration/worker/backups/{shadow-copies,backup-files,path-files}*',
     'integration/worker/standby/*',
   ],
   currentEngineOnly: [

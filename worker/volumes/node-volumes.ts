@@ -1,4 +1,4 @@
-import { CheckpointReclaimer } from './backup/checkpoint-reclaimer.ts';
+import { CheckpointReclaimer } from '../backups/checkpoint-reclaimer.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { DiskRoom, Reclaimer } from '../../common/ports/disk-room.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
@@ -9,9 +9,9 @@ import type { VolumeCopier } from '../../proto/ports/volume-copier.ts';
 import type { VolumeHost, VolumeRemovals } from '../../proto/ports/volume-host.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
 import { nodeVolumesHandlers, volumeHomesClient } from '../../proto/rpc/volumes.ts';
-import { BackupServer, type BackupServerParts } from './backup/backup-server.ts';
-import type { BackupPorts } from './backup/port.ts';
-import { swapRepair } from './backup/volume-restore.ts';
+import { BackupServer, type BackupServerParts } from '../backups/backup-server.ts';
+import type { BackupPorts } from '../backups/port.ts';
+import { swapRepair } from '../backups/volume-restore.ts';
 import { Inventory } from './inventory.ts';
 import { LocalCopies } from './local-copies.ts';
 import { moveDestination } from './move/move-destination.ts';
@@ -25,7 +25,7 @@ import { moveConversion } from './move/conversion.ts';
 import { NodePairs } from './node-pairs.ts';
 import type { PairVolumes } from '../../proto/ports/pair-volumes.ts';
 import type { StandbyHost } from '../../proto/ports/standby-host.ts';
-import { watchFrozen } from './backup/leftover-pauses.ts';
+import { watchFrozen } from '../backups/leftover-pauses.ts';
 import { TaskDatabases } from './task-databases.ts';
 import { retryingHost } from './retrying-host.ts';
 

@@ -34,7 +34,7 @@ import {
 } from '../../proto/gen/volumes.ts';
 import type { NodeVolumesServer } from '../../proto/rpc/volumes.ts';
 import { mayLeaveVolumes } from '../task/image-volumes.ts';
-import type { BackupFiles } from './backup/port.ts';
+import type { BackupFiles } from '../backups/port.ts';
 import { digestsOf } from './digests.ts';
 import { bounded, describeCopies } from './inventory.ts';
 import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.ts';

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 
-import { addLocationOptions } from '../backup/options.ts';
+import { addLocationOptions } from '../backups/options.ts';
 import type { ClusterPorts } from './ports.ts';
 import type { RollFlags, RollRequest } from './roll.ts';
 import type { UpFlags } from './up.ts';

@@ -8,7 +8,7 @@ import {
   resumeRestore,
   startRestore,
   watchRestore,
-} from '../backup/cluster-restore.ts';
+} from '../backups/cluster-restore.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';
 import { runDoctor } from '../swarm/doctor.ts';

@@ -1,5 +1,5 @@
 import { printable } from '../../render/text.ts';
-import type { LocationFlags } from '../backup/cluster-restore.ts';
+import type { LocationFlags } from '../backups/cluster-restore.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, decoded, exitCodes, usageError } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';

@@ -4,7 +4,7 @@ import { homeConsequences } from './render/volume-changes.ts';
 import { confirm } from '../confirm.ts';
 import { usageError, type CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
-import { runVolumeRestore } from './restore.ts';
+import { runVolumeRestore } from '../backups/volume-restore.ts';
 
 export interface RecoverFlags {
   readonly to: string;

@@ -14,7 +14,7 @@ import {
   type VerbPorts,
   yesOption,
 } from '../../verbs.ts';
-import { addVolumeBackupVerbs } from './backup-options.ts';
+import { addVolumeBackupVerbs } from '../backups/backup-options.ts';
 import { addStandbyVerbs } from '../standby/options.ts';
 
 /** Adds `volume`. */

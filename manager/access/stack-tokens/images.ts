@@ -10,7 +10,7 @@ import { hasCredentials, loginRegistryOf } from '../../../common/pure/images/reg
 import { isGranted } from '../../../common/pure/access/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { versionsWithId } from '../../releases/contents.ts';
+import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import { storedSpecs } from '../../releases/owners.ts';
 import { stackOf } from '../../specs/stack.ts';
 import { pushedVersion } from '../../controlapi/services/image.ts';

@@ -3,7 +3,7 @@ import { newDropImageRequest } from '../../../proto/gen/images.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';
 import type { Write } from '../../leader/leader-writer.ts';
-import { versionsWithId } from '../../releases/contents.ts';
+import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import { imageUsers } from '../../images/pushed/rules/image-users.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

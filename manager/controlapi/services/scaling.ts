@@ -6,7 +6,7 @@ import {
   VolumeLabel,
 } from '../../../common/pure/labels.ts';
 import type { ScaleSettings, ServiceSpec } from '../../../proto/gen/specs.ts';
-import { backupSettingsOf } from '../../volumes/rules/backup-labels.ts';
+import { backupSettingsOf } from '../../backups/rules/backup-labels.ts';
 import { isExclusive, localMountsOf } from '../../volumes/rules/mounts.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { parseScaleLabels } from '../../specs/scale-labels.ts';

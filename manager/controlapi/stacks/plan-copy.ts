@@ -18,7 +18,7 @@ import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import { findNode } from '../nodes/node.ts';
 import type { PlanDraft } from './draft.ts';
 import type { StoreView } from '../../store/view.ts';
-import { saveCommand } from '../../volumes/rules/unsaved-data.ts';
+import { saveCommand } from '../../backups/rules/unsaved-data.ts';
 import { restrictsAccess, routesOf } from '../../../common/pure/service-routes.ts';
 import { portsOf } from '../../specs/port-addresses.ts';
 import type { ServiceRow } from '../../store/rows.ts';

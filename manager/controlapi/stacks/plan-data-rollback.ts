@@ -1,7 +1,7 @@
 // Plans `stack rollback --data`: the instant to return to, and what the user must agree to.
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { nextReplacedId } from '../../../common/pure/replaced-content.ts';
+import { nextReplacedId } from '../../../common/pure/backups/replaced-content.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
   DataPhase,
@@ -45,7 +45,7 @@ import { goalOfRelease } from './rollback.ts';
 import { volumeRow, volumesOfService } from '../../volumes/rules/users.ts';
 import { isSameUnforced } from '../../releases/exemptions.ts';
 import { stopsStack } from '../../specs/data-hold.ts';
-import { unsavedDataWarning } from '../../volumes/rules/unsaved-data.ts';
+import { unsavedDataWarning } from '../../backups/rules/unsaved-data.ts';
 import { lacksApplication, partsThatRan } from '../../releases/checkpoints/held.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 

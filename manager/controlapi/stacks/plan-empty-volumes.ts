@@ -5,7 +5,7 @@ import { Table, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { EmptyVolume, PlannedPath } from '../../../proto/http/stacks.ts';
 import { adoptionOf } from '../../volumes/rules/adoption.ts';
-import { backupRepository } from '../../volumes/rules/backups.ts';
+import { backupRepository } from '../../backups/rules/backups.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
 import { copyOn, homeNode, isReporting, nodeName } from '../../volumes/rules/copies.ts';
 import { mainSlotOf, needsHome, usesOfNextTask } from '../../volumes/rules/mounts.ts';

@@ -4,9 +4,9 @@ import {
   backupLabel,
   backupSettingsOf,
   parseBackupMode,
-} from '../../volumes/rules/backup-labels.ts';
-import { declaredDumpPaths } from '../../volumes/rules/dump-scope.ts';
-import { parseRetention } from '../../volumes/rules/retention.ts';
+} from '../../backups/rules/backup-labels.ts';
+import { declaredDumpPaths } from '../../backups/rules/dump-scope.ts';
+import { parseRetention } from '../../backups/rules/retention.ts';
 import { patternProblem, refuse, type CronContext } from './cron.ts';
 
 const commandLengthMax = 8192;

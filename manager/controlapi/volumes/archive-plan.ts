@@ -28,7 +28,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { checkRestorable } from './checks.ts';
-import { checkVolumeName, planRestore } from './restore-plan.ts';
+import { checkVolumeName, planRestore } from '../../backups/volume-restore/restore-plan.ts';
 import { databaseAtPath } from '../../../common/pure/databases.ts';
 import { refuseIfPairSurvives } from '../../standby/rules/lost.ts';
 import { isDown } from '../../store/node-status.ts';

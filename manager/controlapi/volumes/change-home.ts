@@ -4,7 +4,7 @@ import { refused } from '../../../common/pure/errors.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
-import { beginSeries } from '../../volumes/rules/backups.ts';
+import { beginSeries } from '../../backups/rules/backups.ts';
 import {
   activeOperation,
   failOperation,

@@ -25,7 +25,7 @@ import { drainedVolumes } from './drained-volumes.ts';
 import { pruneVolumes } from './prune-volumes.ts';
 import { removeVolume } from './remove-volume.ts';
 import { surveyVolume, surveyVolumes, type VolumeParts } from './survey.ts';
-import { undoRestore } from './undo-restore.ts';
+import { undoRestore } from '../../backups/volume-restore/undo-restore.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import { ownsVolume } from '../../releases/owners.ts';

@@ -1,5 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { replacedAtMs } from '../../../common/pure/replaced-content.ts';
+import { replacedAtMs } from '../../../common/pure/backups/replaced-content.ts';
 import { optionalTime, formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
   Conversion,
@@ -29,13 +29,13 @@ import type { StoreView } from '../../store/view.ts';
 
 /** The copies that a node has now, or the reason why it could not be asked. */
 export type NodeAnswer = readonly CopyDetails[] | string;
-import { backupStatus } from './backup-views.ts';
+import { backupStatus } from '../../backups/volumes/backup-views.ts';
 import { lacksData } from '../../../common/pure/vanished-data.ts';
 import { leftCheckpointNotes } from '../../releases/checkpoints/advice.ts';
 import { undoneJobNotes } from '../../releases/missed-jobs.ts';
-import { restoredBackup } from '../../volumes/rules/backup-coverage.ts';
-import { lacksFiles } from '../../volumes/rules/backup-method.ts';
-import { lostBackup } from '../../volumes/rules/lost-backup.ts';
+import { restoredBackup } from '../../backups/rules/backup-coverage.ts';
+import { lacksFiles } from '../../backups/rules/backup-method.ts';
+import { lostBackup } from '../../backups/rules/lost-backup.ts';
 import { leftCopies } from '../../standby/rules/figures.ts';
 import { isPaired, pairReportOf } from '../../standby/rules/pairs.ts';
 import { leftCopyView, standbyView } from '../../standby/api/standby-views.ts';

@@ -10,7 +10,7 @@ import type {
 import { Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { firstArchiver } from './rules/archive-needs.ts';
-import { versionsWithId } from '../../releases/contents.ts';
+import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import { imageUsers, nodesRunning } from './rules/image-users.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';

@@ -55,7 +55,7 @@ import {
   removeConfinedChange,
   removeImageChange,
 } from './pushed-image.ts';
-import { versionsWithId } from '../../releases/contents.ts';
+import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import { pushedVersion } from '../../controlapi/services/image.ts';
 import { nodesWithImage } from '../../controlapi/stacks/local-images.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';

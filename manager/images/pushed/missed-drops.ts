@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { versionsWithId } from '../../releases/contents.ts';
+import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { NodeInventory } from './archive-plan.ts';
 

@@ -15,7 +15,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import { imageIdKey, tagKey, type PushedImageRow } from '../../store/tables/pushed-images.ts';
 import type { StoreView } from '../../store/view.ts';
 import { imageUsers } from './rules/image-users.ts';
-import { versionsWithId } from '../../releases/contents.ts';
+import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { heldParts } from '../../releases/checkpoints/held.ts';
 

@@ -7,7 +7,7 @@ import { imageUseTest } from '../../../common/pure/images/image-use.ts';
 import type { ImageList, NamedImage } from '../../../proto/gen/images.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { imageOriginsClient } from '../../../proto/rpc/images.ts';
-import { versionsWithId } from '../../releases/contents.ts';
+import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import { activeRelease, keptReleases } from '../../specs/stack.ts';
 import { pinnedImage } from '../rules/image-pin.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';

@@ -19,7 +19,7 @@ import {
 import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../volumes/backup/node-jobs.ts';
+import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../backups/repository/node-jobs.ts';
 import { jobsByNode, takeCheckpoint } from '../../volumes/backup/take-checkpoint.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from '../checkpoints/retention.ts';

@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { VolumeOperationState, newCheckpointCopy } from '../../../proto/gen/objects.ts';
-import { restoreOps } from '../../controlapi/volumes/restore-plan.ts';
+import { restoreOps } from '../../backups/volume-restore/restore-plan.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { readVolume, begunOperation } from '../../volumes/rules/changes.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';

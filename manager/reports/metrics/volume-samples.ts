@@ -1,7 +1,7 @@
 import type { CollectedSpec, Sample } from '../../../common/ports/metrics.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { backupRepository } from '../../volumes/rules/backups.ts';
-import { lacksFiles } from '../../volumes/rules/backup-method.ts';
+import { backupRepository } from '../../backups/rules/backups.ts';
+import { lacksFiles } from '../../backups/rules/backup-method.ts';
 import type { StoreView } from '../../store/view.ts';
 import { standbySamples } from './standby-samples.ts';
 

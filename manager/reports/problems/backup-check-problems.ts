@@ -1,7 +1,7 @@
 import type { BackupChecks } from '../../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
-import { damageRemedy, describeDamage, targetArgument } from '../../volumes/rules/backup-damage.ts';
-import { backupRepository, clusterTarget, storedBackups } from '../../volumes/rules/backups.ts';
+import { damageRemedy, describeDamage, targetArgument } from '../../backups/rules/backup-damage.ts';
+import { backupRepository, clusterTarget, storedBackups } from '../../backups/rules/backups.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import type { StoreView } from '../../store/view.ts';
 

@@ -3,14 +3,14 @@ import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { Table, type BackupState, type BackupSuccess } from '../../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
-import { backupSettingsOf } from '../../volumes/rules/backup-labels.ts';
-import { otherOwnerRemedy, ownedByOther } from '../../volumes/rules/location-owner.ts';
+import { backupSettingsOf } from '../../backups/rules/backup-labels.ts';
+import { otherOwnerRemedy, ownedByOther } from '../../backups/rules/location-owner.ts';
 import {
   backupRepository,
   backupSources,
   clusterTarget,
   type BackupSource,
-} from '../../volumes/rules/backups.ts';
+} from '../../backups/rules/backups.ts';
 import { isBound, needsHome } from '../../volumes/rules/mounts.ts';
 import { describeVolume, policyLabel } from '../../volumes/rules/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
@@ -18,9 +18,9 @@ import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { checkFindings } from './backup-check-problems.ts';
-import { errorWithOutput } from '../../volumes/rules/command-output.ts';
-import { lostBackup } from '../../volumes/rules/lost-backup.ts';
-import { backupCoverage, restoredBackup } from '../../volumes/rules/backup-coverage.ts';
+import { errorWithOutput } from '../../backups/rules/command-output.ts';
+import { lostBackup } from '../../backups/rules/lost-backup.ts';
+import { backupCoverage, restoredBackup } from '../../backups/rules/backup-coverage.ts';
 
 /** How long after its scheduled time a backup that has not ended is overdue. */
 const overdueAfterMs = 3_600_000;

@@ -1,6 +1,6 @@
-import { dumpGap, pendingDumpOf, pendingDumps } from '../../volumes/rules/dumps.ts';
+import { dumpGap, pendingDumpOf, pendingDumps } from '../../backups/rules/dumps.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
-import { restoreProgress } from '../../releases/restore-progress.ts';
+import { restoreProgress } from '../../backups/cluster-restore/rules/restore-progress.ts';
 import {
   clusterRestore,
   isFormerNode,

@@ -1,7 +1,7 @@
 import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { holdersOfContent } from '../../releases/contents.ts';
+import { holdersOfContent } from '../../backups/cluster/rules/contents.ts';
 import { nodesRunning } from '../../images/pushed/rules/image-users.ts';
 import { lostImage } from '../../images/rules/lost-image.ts';
 import { previousRevision } from '../../specs/previous-revision.ts';

@@ -8,9 +8,9 @@ import {
   restoredBackup,
   successAtLocation,
   type Coverage,
-} from '../../volumes/rules/backup-coverage.ts';
-import { lacksFiles } from '../../volumes/rules/backup-method.ts';
-import { backupRepository } from '../../volumes/rules/backups.ts';
+} from '../../backups/rules/backup-coverage.ts';
+import { lacksFiles } from '../../backups/rules/backup-method.ts';
+import { backupRepository } from '../../backups/rules/backups.ts';
 import { copyOn, homeName, homeNode } from '../../volumes/rules/copies.ts';
 import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
 import { holdsData } from '../../volumes/rules/vanished.ts';
@@ -19,7 +19,7 @@ import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
 import { labelRemedy, nightly, scheduleRemedy } from './remedies.ts';
-import { lostBackup } from '../../volumes/rules/lost-backup.ts';
+import { lostBackup } from '../../backups/rules/lost-backup.ts';
 
 /** A backup that is this late no longer counts. */
 const lateMs = 86_400_000;

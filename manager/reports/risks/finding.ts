@@ -1,6 +1,6 @@
 import type { ProblemSubject } from '../../../proto/http/problems.ts';
 import type { RiskKind } from '../../../proto/http/risks.ts';
-import type { Coverage } from '../../volumes/rules/backup-coverage.ts';
+import type { Coverage } from '../../backups/rules/backup-coverage.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { volumeSubject } from '../problems/finding.ts';

@@ -4,7 +4,7 @@ import { MountType, type Mount } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { copiesOf, nodeRef } from '../../volumes/rules/copies.ts';
 import { isBound, usesOfTask } from '../../volumes/rules/mounts.ts';
-import { storageService } from '../../volumes/rules/own-storage.ts';
+import { storageService } from '../../backups/rules/own-storage.ts';
 import {
   cleanPath,
   describeVolume,

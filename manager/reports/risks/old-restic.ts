@@ -1,10 +1,10 @@
 import { nameChecksum } from '../../../common/pure/name-checksum.ts';
-import { resticUpgrade } from '../../../common/pure/restic-upgrade.ts';
+import { resticUpgrade } from '../../../common/pure/backups/restic-upgrade.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { compareText } from '../../store/order.ts';
-import { backupRepository } from '../../volumes/rules/backups.ts';
+import { backupRepository } from '../../backups/rules/backups.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { nodesWithOldRestic } from '../../volumes/rules/old-restic.ts';
+import { nodesWithOldRestic } from '../../backups/rules/old-restic.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 

@@ -1,9 +1,9 @@
 import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels.ts';
 import { PauseMethod } from '../../../proto/gen/objects.ts';
-import { backupLabel } from '../../volumes/rules/backup-labels.ts';
+import { backupLabel } from '../../backups/rules/backup-labels.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
-import type { Coverage } from '../../volumes/rules/backup-coverage.ts';
-import { dataDirectoryOf } from '../../volumes/rules/dump-scope.ts';
+import type { Coverage } from '../../backups/rules/backup-coverage.ts';
+import { dataDirectoryOf } from '../../backups/rules/dump-scope.ts';
 import { slotsBoundTo } from '../../volumes/rules/users.ts';
 import type { StoreView } from '../../store/view.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';

@@ -1,6 +1,6 @@
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { backupRepository } from '../../volumes/rules/backups.ts';
+import { backupRepository } from '../../backups/rules/backups.ts';
 import type { StoreView } from '../../store/view.ts';
 import { deployedStack } from '../../specs/deployed.ts';
 

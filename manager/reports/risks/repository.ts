@@ -1,10 +1,10 @@
 import { nameChecksum } from '../../../common/pure/name-checksum.ts';
-import { serverOfLocation } from '../../../common/pure/storage-server.ts';
+import { serverOfLocation } from '../../../common/pure/backups/storage-server.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { successAtLocation } from '../../volumes/rules/backup-coverage.ts';
-import { backupRepository } from '../../volumes/rules/backups.ts';
+import { successAtLocation } from '../../backups/rules/backup-coverage.ts';
+import { backupRepository } from '../../backups/rules/backups.ts';
 import { homeName, nodeName } from '../../volumes/rules/copies.ts';
-import { isLoopbackHost, nodeAtHost, storageService } from '../../volumes/rules/own-storage.ts';
+import { isLoopbackHost, nodeAtHost, storageService } from '../../backups/rules/own-storage.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import type { BackupRepositoryRow } from '../../store/tables/backup-repositories.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';

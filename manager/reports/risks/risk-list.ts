@@ -2,7 +2,7 @@ import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { riskId, riskKinds, type Risk } from '../../../proto/http/risks.ts';
-import { backupCoverage } from '../../volumes/rules/backup-coverage.ts';
+import { backupCoverage } from '../../backups/rules/backup-coverage.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { compareText } from '../../store/order.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -19,7 +19,7 @@ import { createOp } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { pickStandby } from '../placement/standby-node.ts';
-import { beginSeries } from '../../volumes/rules/backups.ts';
+import { beginSeries } from '../../backups/rules/backups.ts';
 import { activeOperation, plainHome, putHome, readVolume } from '../../volumes/rules/changes.ts';
 import { copyOn, isReporting, nodeName } from '../../volumes/rules/copies.ts';
 import { rowAt } from '../rules/begin.ts';

@@ -2,7 +2,7 @@
 import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
-import { holdersOfContent } from '../../releases/contents.ts';
+import { holdersOfContent } from '../../backups/cluster/rules/contents.ts';
 import { whyNotTogether } from '../../scheduler/fit-together.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';

@@ -6,9 +6,13 @@ import { putRelease, readReleases } from '../../specs/stack.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRun, OperationRunner } from '../operation.ts';
-import type { NodeBackupClient } from './node-client.ts';
-import { NodeJobs } from './node-jobs.ts';
-import { discard, restoreJob, type RestoreParts } from './restore-runner.ts';
+import type { NodeBackupClient } from '../../backups/repository/node-client.ts';
+import { NodeJobs } from '../../backups/repository/node-jobs.ts';
+import {
+  discard,
+  restoreJob,
+  type RestoreParts,
+} from '../../backups/volume-restore/restore-runner.ts';
 import { unstoppedTasks } from '../../releases/data-rollback.ts';
 import { repeatable } from '../../leader/node-step.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';

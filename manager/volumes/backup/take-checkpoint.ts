@@ -3,11 +3,16 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { newResticRepository, type CheckpointJob } from '../../../proto/gen/backups.ts';
 import type { Checkpoint } from '../../../proto/gen/objects.ts';
-import { asOutcome, readResult, NodeBackupClient, readJob } from './node-client.ts';
-import type { NodeJobParts } from './node-jobs.ts';
+import {
+  asOutcome,
+  readResult,
+  NodeBackupClient,
+  readJob,
+} from '../../backups/repository/node-client.ts';
+import type { NodeJobParts } from '../../backups/repository/node-jobs.ts';
 import { naming } from '../../leader/node-step.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
-import { storedUnsaved } from '../rules/unsaved-data.ts';
+import { storedUnsaved } from '../../backups/rules/unsaved-data.ts';
 
 type Wanted = CheckpointJob & Partial<Pick<Checkpoint, 'isNeeded'>>;
 

@@ -13,7 +13,7 @@ import { copyOn, homeNode, nodeName } from '../rules/copies.ts';
 import { tiedVolumes, usersOf } from '../rules/group-volumes.ts';
 import { keepsVolumes } from '../rules/holds.ts';
 import { mayFailOver } from '../rules/shipped-copies.ts';
-import { unrestored } from '../rules/unrestored.ts';
+import { unrestored } from '../../backups/rules/unrestored.ts';
 import { pickDestination } from './destination.ts';
 import { whyImmovable } from './eviction.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';

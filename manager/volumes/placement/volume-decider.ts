@@ -4,7 +4,7 @@ import { olderMachineId } from '../../../common/pure/machine-verdict.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { adoptionOf, newerCopy } from '../rules/adoption.ts';
-import { beginSeries } from '../rules/backups.ts';
+import { beginSeries } from '../../backups/rules/backups.ts';
 import {
   activeOperation,
   putHome,

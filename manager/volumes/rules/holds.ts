@@ -33,8 +33,13 @@ import { asksForReboot } from '../../specs/reboot.ts';
 import { holdsOnlyShipped, isTiedOnlyByShipped } from './shipped-copies.ts';
 import { slotsBoundTo } from './users.ts';
 import { hasVanished, vanishedText } from './vanished.ts';
-import { dumpGap, pendingDumpOf } from './dumps.ts';
-import { awaitsRestore, restoreGap, successorOf, unrestored } from './unrestored.ts';
+import { dumpGap, pendingDumpOf } from '../../backups/rules/dumps.ts';
+import {
+  awaitsRestore,
+  restoreGap,
+  successorOf,
+  unrestored,
+} from '../../backups/rules/unrestored.ts';
 import { pairHold } from '../../standby/rules/hold.ts';
 import { isPaired } from '../../standby/rules/pairs.ts';
 import { survivorOf } from '../../standby/rules/lost.ts';

@@ -17,10 +17,10 @@ import {
 import { isHostPath } from './policy.ts';
 import { strayImages } from '../../standby/rules/stray.ts';
 import { slotsBoundTo } from './users.ts';
-import { isLatestDamaged } from './backup-checks.ts';
-import { restoredBackup, successAtLocation } from './backup-coverage.ts';
-import { backupRepository } from './backups.ts';
-import { lostBackupNote } from './lost-backup.ts';
+import { isLatestDamaged } from '../../backups/rules/backup-checks.ts';
+import { restoredBackup, successAtLocation } from '../../backups/rules/backup-coverage.ts';
+import { backupRepository } from '../../backups/rules/backups.ts';
+import { lostBackupNote } from '../../backups/rules/lost-backup.ts';
 
 /** Names a node that could become the volume's home, if possible one that the constraints of its services allow. */
 export function spareNode(view: StoreView, row: VolumeRow): string {

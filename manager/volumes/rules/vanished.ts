@@ -10,7 +10,7 @@ import {
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { endAcceptances } from './acceptances.ts';
-import { beginSeries } from './backups.ts';
+import { beginSeries } from '../../backups/rules/backups.ts';
 import { putHome, readVolume, begunOperation } from './changes.ts';
 import { copyOn, homeName, homeNode, isReporting } from './copies.ts';
 import { describeVolume } from './policy.ts';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { stateHash } from '../../../manager/store/snapshot.ts';
-import { KeptShadows } from '../../../worker/volumes/platform/backup/kept-shadows.ts';
+import { KeptShadows } from '../../../worker/backups/platform/kept-shadows.ts';
 import {
   GoldenDaemons,
   goldenState,

@@ -18,10 +18,10 @@ import {
   TaskState,
   VolumeOperationKind,
 } from '../../../proto/gen/objects.ts';
-import { commandError, loadOutcome } from '../../../worker/volumes/backup/command-error.ts';
+import { commandError, loadOutcome } from '../../../worker/backups/command-error.ts';
 import { HomesRig } from '../../lib/manager/homes-rig.ts';
 import { NotifyRig } from '../../lib/manager/notify-rig.ts';
-import { errorWithOutput, storedError } from '../../../manager/volumes/rules/command-output.ts';
+import { errorWithOutput, storedError } from '../../../manager/backups/rules/command-output.ts';
 
 const output = 'swordfish: "a\\"; swordfish\r\n\tswordfish\u2028swordfish) \\';
 const note = healthNote(1, output);

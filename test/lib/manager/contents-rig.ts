@@ -7,7 +7,7 @@ import { holderChange, uploadChange } from '../../../manager/trees/tree-changes.
 import { newestLevel } from '../../../manager/store/levels.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { backupRepositoryId } from '../../../manager/store/tables/backup-repositories.ts';
-import { backUpCluster } from '../../../manager/volumes/backup/cluster-backup.ts';
+import { backUpCluster } from '../../../manager/backups/cluster/cluster-backup.ts';
 import {
   decodeBackupJob,
   encodeBackupResult,

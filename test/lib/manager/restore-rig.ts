@@ -2,12 +2,12 @@ import { onTestFinished } from 'vitest';
 
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { operationErrorCode } from '../../../common/pure/older-texts.ts';
-import { RestoreDriver } from '../../../manager/backup/restore-driver.ts';
-import { describeRestore } from '../../../manager/backup/restore-plan.ts';
-import { beginRestore } from '../../../manager/backup/restore-record.ts';
-import { takeOver } from '../../../manager/backup/restore.ts';
-import { chooseState, surveyLocation } from '../../../manager/backup/survey.ts';
-import { takeBackup } from '../../../manager/backup/take.ts';
+import { RestoreDriver } from '../../../manager/backups/cluster-restore/restore-driver.ts';
+import { describeRestore } from '../../../manager/backups/cluster-restore/restore-plan.ts';
+import { beginRestore } from '../../../manager/backups/cluster-restore/restore-record.ts';
+import { takeOver } from '../../../manager/backups/cluster-restore/restore.ts';
+import { chooseState, surveyLocation } from '../../../manager/backups/cluster-restore/survey.ts';
+import { takeBackup } from '../../../manager/backups/cluster/take.ts';
 import { seriesOf } from '../../../manager/store/tables/volumes.ts';
 import {
   activeOperation,

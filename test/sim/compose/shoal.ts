@@ -1,7 +1,7 @@
 // Runs the commands of the real CLI on virtual time. Its parser loads code on demand, which would take real time, so this file has its own.
 import { parseArgs } from 'node:util';
 
-import { runBackup } from '../../../cli/commands/backup/backup.ts';
+import { runBackup } from '../../../cli/commands/backups/backup.ts';
 import { runComposeDown } from '../../../cli/commands/compose/down.ts';
 import { runComposeLogs } from '../../../cli/commands/compose/inspect.ts';
 import * as lifecycle from '../../../cli/commands/compose/lifecycle.ts';
@@ -15,12 +15,12 @@ import { runStackMaintenance } from '../../../cli/commands/stack/maintenance.ts'
 import { runStackRm } from '../../../cli/commands/stack/remove.ts';
 import { runStackRollback } from '../../../cli/commands/stack/stacks.ts';
 import { runOutdated, runStackUpdate } from '../../../cli/commands/images/updates.ts';
-import { runVolumeBackup } from '../../../cli/commands/volume/backups.ts';
+import { runVolumeBackup } from '../../../cli/commands/backups/volume-backups.ts';
 import { runVolumeAdopt, runVolumeRecover } from '../../../cli/commands/volume/home.ts';
 import { runVolumeMove } from '../../../cli/commands/volume/move.ts';
 import { runVolumePrune, runVolumeRm } from '../../../cli/commands/volume/remove.ts';
-import { runRepositorySet } from '../../../cli/commands/volume/repository.ts';
-import { runVolumeRestore } from '../../../cli/commands/volume/restore.ts';
+import { runRepositorySet } from '../../../cli/commands/backups/repository.ts';
+import { runVolumeRestore } from '../../../cli/commands/backups/volume-restore.ts';
 import { releaseMs, type Outcome, type Session } from '../../walk/cluster.ts';
 import type { World } from '../world.ts';
 import { runJobRun } from '../../../cli/commands/job/jobs.ts';

@@ -6,13 +6,13 @@ import type {
   Repository,
   StagedRestore,
   StoredSnapshot,
-} from '../../../worker/volumes/backup/port.ts';
-import type { KeptName, ShadowCopies } from '../../../worker/volumes/backup/shadow-port.ts';
+} from '../../../worker/backups/port.ts';
+import type { KeptName, ShadowCopies } from '../../../worker/backups/shadow-port.ts';
 
 import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
 import type { Incarnation } from '../machines/incarnation.ts';
 import type { NodeCopies, Staged } from './node-copies.ts';
-import type { RepositoryChecker } from '../../../worker/volumes/backup/check-port.ts';
+import type { RepositoryChecker } from '../../../worker/backups/check-port.ts';
 
 /** The snapshots of each repository, by its location. All nodes reach it at all times. */
 export type BackupStorage = Map<string, Snapshot[]>;

@@ -1,6 +1,6 @@
 import type { HostVolume, StoredRecord, VolumeHost } from '../../../proto/ports/volume-host.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
-import type { StagedRestore } from '../../../worker/volumes/backup/port.ts';
+import type { StagedRestore } from '../../../worker/backups/port.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { FakeEngine } from '../../lib/fakes/engine/fake-engine.ts';
 import type { NodeSpace } from '../machines/node-space.ts';

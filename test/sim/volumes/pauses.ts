@@ -2,16 +2,16 @@ import { basename } from 'node:path';
 
 import type { EngineCall } from '../../../common/platform/engine/transport.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import type { BackupContainers } from '../../../worker/volumes/backup/port.ts';
+import type { BackupContainers } from '../../../worker/backups/port.ts';
 import {
   EngineBackupContainers,
   type PauseHost,
-} from '../../../worker/volumes/platform/backup/backup-containers.ts';
+} from '../../../worker/backups/platform/backup-containers.ts';
 import type {
   PausedContainer,
   PauseWatchdog,
-} from '../../../worker/volumes/platform/backup/pause-watchdog.ts';
-import type { Freezer } from '../../../worker/volumes/platform/backup/cgroup-freezer.ts';
+} from '../../../worker/backups/platform/pause-watchdog.ts';
+import type { Freezer } from '../../../worker/backups/platform/cgroup-freezer.ts';
 import type { Incarnation } from '../machines/incarnation.ts';
 import type { Machine } from '../machines/machine.ts';
 import { override } from '../planted/override.ts';

@@ -1,7 +1,7 @@
 // The contents that restores have replaced lie beside the volume's `_data`, each in `shoal-replaced-ID`.
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { replacedAtMs } from '../../../common/pure/replaced-content.ts';
+import { replacedAtMs } from '../../../common/pure/backups/replaced-content.ts';
 
 const prefix = 'shoal-replaced-';
 

@@ -11,7 +11,7 @@ import { adviseOnOutage } from '../../outage.ts';
 import { routeRequest } from '../../shoal-api.ts';
 import type { ArchiveArgs } from './import.ts';
 import { TransferProgress } from './progress.ts';
-import { shortSnapshot } from '../render/volume-backups.ts';
+import { shortSnapshot } from '../../backups/render/volume-backups.ts';
 import { unsavedAdvice } from '../../../../common/pure/data-advice.ts';
 
 /** `volume export` */

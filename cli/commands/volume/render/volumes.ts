@@ -15,7 +15,7 @@ import { humanAgo } from '../../../render/age.ts';
 import { isPlainTable, renderList } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';
 import { printable } from '../../../render/text.ts';
-import { verifiedText } from './volume-backups.ts';
+import { verifiedText } from '../../backups/render/volume-backups.ts';
 import { withBytes } from '../../../../common/pure/progress-text.ts';
 
 /** Copies that `volume ls` names; it counts the others. */

@@ -10,12 +10,12 @@ import { archiveHost } from '../../../../cli/commands/volume/platform/archive-ho
 import { runVolumeExport } from '../../../../cli/commands/volume/archives/export.ts';
 import { FramedStream } from '../../../../proto/streams/framed-stream.ts';
 import { memoryConnection } from '../../../../common/run/rpc/memory-connection.ts';
-import { NodeBackupClient } from '../../../../manager/volumes/backup/node-client.ts';
+import { NodeBackupClient } from '../../../../manager/backups/repository/node-client.ts';
 import { newImportVolumeJob, newResticRepository } from '../../../../proto/gen/backups.ts';
-import { BackupServer } from '../../../../worker/volumes/backup/backup-server.ts';
+import { BackupServer } from '../../../../worker/backups/backup-server.ts';
 import { LocalCopies } from '../../../../worker/volumes/local-copies.ts';
-import { HostBackupFiles } from '../../../../worker/volumes/platform/backup/backup-files.ts';
-import { TarArchives } from '../../../../worker/volumes/platform/backup/tar-archives.ts';
+import { HostBackupFiles } from '../../../../worker/backups/platform/backup-files.ts';
+import { TarArchives } from '../../../../worker/backups/platform/tar-archives.ts';
 import { measureTree } from '../../../../worker/volumes/platform/measure-tree.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 

@@ -2,8 +2,8 @@ import { execSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
-import { ResticCache } from '../../../../worker/volumes/platform/backup/restic-cache.ts';
-import { UnfinishedShadows } from '../../../../worker/volumes/platform/backup/unfinished-shadows.ts';
+import { ResticCache } from '../../../../worker/backups/platform/restic-cache.ts';
+import { UnfinishedShadows } from '../../../../worker/backups/platform/unfinished-shadows.ts';
 import { cacheReclaimer, freedBy } from '../../../../worker/volumes/platform/cache-reclaimer.ts';
 
 const { signal } = new AbortController();

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
 import { diskOwner } from '../../../lib/disk-owner.ts';
-import { HostBackupFiles } from '../../../../worker/volumes/platform/backup/backup-files.ts';
-import { HostShadowCopies } from '../../../../worker/volumes/platform/backup/shadow-copies.ts';
+import { HostBackupFiles } from '../../../../worker/backups/platform/backup-files.ts';
+import { HostShadowCopies } from '../../../../worker/backups/platform/shadow-copies.ts';
 import { hostPathsWith } from './fake-mounts.ts';
 
 const { signal } = new AbortController();

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { runRestore } from '../../../../cli/commands/backup/backup.ts';
+import { runRestore } from '../../../../cli/commands/backups/backup.ts';
 import { CliError, ConnectionError, DaemonError } from '../../../../cli/commands/context.ts';
 
 const { signal } = new AbortController();

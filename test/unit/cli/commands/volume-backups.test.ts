@@ -1,12 +1,15 @@
 import { describe, expect, test } from 'vitest';
 
-import { runBackup } from '../../../../cli/commands/backup/backup.ts';
-import { runVolumeRepair } from '../../../../cli/commands/volume/backup-checks.ts';
-import { runVolumeBackup, runVolumeSnapshots } from '../../../../cli/commands/volume/backups.ts';
+import { runBackup } from '../../../../cli/commands/backups/backup.ts';
+import { runVolumeRepair } from '../../../../cli/commands/backups/backup-checks.ts';
+import {
+  runVolumeBackup,
+  runVolumeSnapshots,
+} from '../../../../cli/commands/backups/volume-backups.ts';
 import { runVolumeRecover } from '../../../../cli/commands/volume/home.ts';
-import { runRepositorySet } from '../../../../cli/commands/volume/repository.ts';
+import { runRepositorySet } from '../../../../cli/commands/backups/repository.ts';
 import { ConnectionError, DaemonError } from '../../../../cli/commands/context.ts';
-import { followRestore } from '../../../../cli/commands/volume/restore.ts';
+import { followRestore } from '../../../../cli/commands/backups/volume-restore.ts';
 
 const { signal } = new AbortController();
 const snapshot = {

@@ -7,7 +7,10 @@ import { topologyOf } from '../../../../manager/agents/dispatcher/topology.ts';
 import { recoverySet } from '../../../../manager/bootstrap/recovery.ts';
 import { updateClusterChange } from '../../../../manager/controlapi/cluster/cluster.ts';
 import { requireCanEncrypt } from '../../../../manager/mesh/join.ts';
-import { isStateBehind, stateMark } from '../../../../manager/releases/stored-state.ts';
+import {
+  isStateBehind,
+  stateMark,
+} from '../../../../manager/backups/cluster/rules/stored-state.ts';
 import { encryptionFindings } from '../../../../manager/reports/problems/encryption.ts';
 import { findRisks } from '../../../../manager/reports/risks/risk-list.ts';
 import { meshOf } from '../../../../manager/specs/mesh.ts';

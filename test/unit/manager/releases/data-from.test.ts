@@ -7,7 +7,7 @@ import { previewLabel } from '../../../../common/pure/previews.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { CronDecider } from '../../../../manager/orchestrator/job/cron.ts';
 import { serviceKey } from '../../../../manager/orchestrator/slot/keys.ts';
-import { restoreJob } from '../../../../manager/volumes/backup/restore-runner.ts';
+import { restoreJob } from '../../../../manager/backups/volume-restore/restore-runner.ts';
 import { activeOperation, putOperation } from '../../../../manager/volumes/rules/changes.ts';
 import {
   Impairment,

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
 import { volumeNameAt } from '../../../../common/pure/image-volumes.ts';
-import { planRestore, restoreOps } from '../../../../manager/controlapi/volumes/restore-plan.ts';
+import {
+  planRestore,
+  restoreOps,
+} from '../../../../manager/backups/volume-restore/restore-plan.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { backupRepositoryId } from '../../../../manager/store/tables/backup-repositories.ts';
 import {

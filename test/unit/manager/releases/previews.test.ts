@@ -9,7 +9,7 @@ import { PreviewExpiry } from '../../../../manager/controlapi/previews/expiry-jo
 import { listStacks } from '../../../../manager/releases/views.ts';
 import { previewFindings } from '../../../../manager/reports/problems/previews.ts';
 import { findRisks } from '../../../../manager/reports/risks/risk-list.ts';
-import { backupCoverage } from '../../../../manager/volumes/rules/backup-coverage.ts';
+import { backupCoverage } from '../../../../manager/backups/rules/backup-coverage.ts';
 import {
   newImageVersion,
   newVolumeCopy,

@@ -4,7 +4,7 @@ import { volumeProblems } from '../../../../manager/reports/problems/volume-prob
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { backupRepositoryId } from '../../../../manager/store/tables/backup-repositories.ts';
-import { storedBackups } from '../../../../manager/volumes/rules/backups.ts';
+import { storedBackups } from '../../../../manager/backups/rules/backups.ts';
 import {
   newBackupRepository,
   newBackupState,

@@ -8,7 +8,7 @@ import {
   nextKernelFindings,
   standbyFindings,
 } from '../../../../manager/reports/problems/standbys.ts';
-import { readsStandby } from '../../../../manager/volumes/backup/standby-backups.ts';
+import { readsStandby } from '../../../../manager/backups/volumes/standby-backups.ts';
 import {
   pickTarget,
   readyStandby,

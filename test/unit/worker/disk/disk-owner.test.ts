@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { garbageKinds } from '../../../../common/ports/disk-room.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { ThresholdWatch } from '../../../../worker/disk/threshold-watch.ts';
-import { CheckpointReclaimer } from '../../../../worker/volumes/backup/checkpoint-reclaimer.ts';
+import { CheckpointReclaimer } from '../../../../worker/backups/checkpoint-reclaimer.ts';
 import { diskOwner } from '../../../lib/disk-owner.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';

@@ -9,7 +9,7 @@ import {
   newStoreFileJob,
   newTestRestoreJob,
 } from '../../../../proto/gen/backups.ts';
-import { BackupServer } from '../../../../worker/volumes/backup/backup-server.ts';
+import { BackupServer } from '../../../../worker/backups/backup-server.ts';
 
 test('no prune moves the data that a test restore is reading', async () => {
   const restored = Promise.withResolvers();

@@ -4,7 +4,7 @@ import { diskOwner, diskWith } from '../../../lib/disk-owner.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newCheckpointJob } from '../../../../proto/gen/backups.ts';
 import { newCheckpointVolume } from '../../../../proto/gen/objects.ts';
-import { Checkpoints } from '../../../../worker/volumes/backup/checkpoint-job.ts';
+import { Checkpoints } from '../../../../worker/backups/checkpoint-job.ts';
 
 const { signal } = new AbortController();
 const risky = { copyLimitMs: 180_000, pauseLimitMs: 10_000 };

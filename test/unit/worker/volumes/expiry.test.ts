@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { parseRetention } from '../../../../manager/volumes/rules/retention.ts';
-import { expiredSnapshots } from '../../../../worker/volumes/backup/expiry.ts';
-import { manualTags, timeTags } from '../../../../worker/volumes/backup/snapshot-tags.ts';
-import { validOnly } from '../../../../worker/volumes/backup/snapshots.ts';
+import { parseRetention } from '../../../../manager/backups/rules/retention.ts';
+import { expiredSnapshots } from '../../../../worker/backups/expiry.ts';
+import { manualTags, timeTags } from '../../../../worker/backups/snapshot-tags.ts';
+import { validOnly } from '../../../../worker/backups/snapshots.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
 
-import { watchFrozen } from '../../../../worker/volumes/backup/leftover-pauses.ts';
-import { VolumeWriters } from '../../../../worker/volumes/backup/volume-writers.ts';
-import { EngineBackupContainers } from '../../../../worker/volumes/platform/backup/backup-containers.ts';
+import { watchFrozen } from '../../../../worker/backups/leftover-pauses.ts';
+import { VolumeWriters } from '../../../../worker/backups/volume-writers.ts';
+import { EngineBackupContainers } from '../../../../worker/backups/platform/backup-containers.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const refusal = 'container db is still frozen after a pause';

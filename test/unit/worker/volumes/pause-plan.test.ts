@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { isWorthCopying, pauseLimitMs } from '../../../../worker/volumes/backup/pause-plan.ts';
+import { isWorthCopying, pauseLimitMs } from '../../../../worker/backups/pause-plan.ts';
 
 const tree = (gigabytes, changed) => ({
   entries: 1000,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { newRestoreVolumeJob } from '../../../../proto/gen/backups.ts';
-import { VolumeRestore } from '../../../../worker/volumes/backup/volume-restore.ts';
+import { VolumeRestore } from '../../../../worker/backups/volume-restore.ts';
 
 test('a repeated undo passes over a swapped volume, but not over a pruned one', async () => {
   const { signal } = new AbortController();

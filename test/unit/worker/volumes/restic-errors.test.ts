@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { resticError } from '../../../../worker/volumes/platform/backup/restic-errors.ts';
+import { resticError } from '../../../../worker/backups/platform/restic-errors.ts';
 
 test.each([
   ['s3:host/bucket', [], 'AWS_ACCESS_KEY_ID'],

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { diskOwner } from '../../../lib/disk-owner.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newBackUpVolumeJob } from '../../../../proto/gen/backups.ts';
-import { fillWithin } from '../../../../worker/volumes/backup/pair-filling.ts';
-import { StandbyBackup } from '../../../../worker/volumes/backup/standby-backup.ts';
+import { fillWithin } from '../../../../worker/backups/pair-filling.ts';
+import { StandbyBackup } from '../../../../worker/backups/standby-backup.ts';
 import { LocalCopies } from '../../../../worker/volumes/local-copies.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { diskOwner } from '../../../lib/disk-owner.ts';
 import { BackupPass, newBackUpVolumeJob } from '../../../../proto/gen/backups.ts';
-import { TreeBackup } from '../../../../worker/volumes/backup/tree-backup.ts';
+import { TreeBackup } from '../../../../worker/backups/tree-backup.ts';
 
 const { signal } = new AbortController();
 const nothing = async () => undefined;

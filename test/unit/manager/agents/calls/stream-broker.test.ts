@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { memoryConnection } from '../../../../../common/run/rpc/memory-connection.ts';
 import { StreamBroker } from '../../../../../manager/agents/calls/stream-broker.ts';
-import { NodeBackupClient } from '../../../../../manager/volumes/backup/node-client.ts';
+import { NodeBackupClient } from '../../../../../manager/backups/repository/node-client.ts';
 import { newResticRepository } from '../../../../../proto/gen/backups.ts';
 import { NodeState } from '../../../../../proto/gen/objects.ts';
 import { frameHeader, FrameType } from '../../../../../proto/streams/frames.ts';

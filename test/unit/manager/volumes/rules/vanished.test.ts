@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { withEmptyStarts } from '../../../../../manager/controlapi/volumes/empty-start.ts';
-import { planRestore } from '../../../../../manager/controlapi/volumes/restore-plan.ts';
+import { planRestore } from '../../../../../manager/backups/volume-restore/restore-plan.ts';
 import { assignmentOf } from '../../../../../manager/agents/dispatcher/assignment.ts';
 import { StatusWriter } from '../../../../../manager/agents/dispatcher/status-writer.ts';
 import { StoreProposer } from '../../../../lib/manager/store-proposer.ts';

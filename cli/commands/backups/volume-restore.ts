@@ -1,0 +1,136 @@
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import type { RestoreResponse } from '../../../proto/http/volume-backups.ts';
+import type { UndoResponse } from '../../../proto/http/volume-restores.ts';
+import type { ClusterVolume, ReplacedContentInfo } from '../../../proto/http/volumes.ts';
+import { printable } from '../../render/text.ts';
+import { shortSnapshot, timeWithAge } from './render/volume-backups.ts';
+import { agoText, replacedSize, undoHint } from '../volume/render/volumes.ts';
+import { confirm } from '../confirm.ts';
+import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
+import { followVolumeOperation } from '../volume/follow-volume.ts';
+import { callRoute } from '../shoal-api.ts';
+
+export interface RestoreFlags {
+  /** The node that replaces a lost home. */
+  readonly to?: string;
+  readonly yes?: boolean;
+  readonly detach?: boolean;
+  readonly undo?: boolean;
+  readonly cancel?: boolean;
+}
+
+interface RestoreArguments {
+  readonly name: string;
+  /** With `undo`, the id of a replaced content. */
+  readonly snapshot: string | undefined;
+  readonly flags: RestoreFlags;
+}
+
+/** `volume restore`, and with `to`, `volume recover --from backup` */
+export async function runVolumeRestore(
+  context: CommandContext,
+  args: RestoreArguments,
+  signal: AbortSignal,
+): Promise<void> {
+  if (args.flags.cancel === true) await cancel(context, args, signal);
+  else if (args.flags.undo === true) await undo(context, args, signal);
+  else await restore(context, args, signal);
+}
+
+/** Waits for a restore. After Ctrl-C, it says how to cancel it. */
+export async function followRestore(
+  context: CommandContext,
+  { name, operationId }: { readonly name: string; readonly operationId: string },
+  signal: AbortSignal,
+): Promise<ClusterVolume> {
+  try {
+    return await followVolumeOperation(context, { name, operationId }, signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    const text = `The restore of ${name} continues in the background. To stop it, run "shoal volume restore ${shellQuote(name)} --cancel".`;
+    throw new CliError(printable(text), exitCodes.interrupted);
+  }
+}
+
+async function restore(
+  context: CommandContext,
+  { name, snapshot = '', flags }: RestoreArguments,
+  signal: AbortSignal,
+): Promise<void> {
+  const call = async (Snapshot: string, DryRun: boolean): Promise<RestoreResponse> => {
+    const body = { Name: name, To: flags.to ?? '', Snapshot, DryRun };
+    return await callRoute(context, 'POST /shoal/volumes/restore', { body }, signal);
+  };
+  const { Snapshot, Consequences, Node } = await call(snapshot, true);
+  const id = shortSnapshot(Snapshot.ID);
+  const consequences = [
+    `The data will be that of snapshot ${id}, from ${timeWithAge(Snapshot.Time, context.clock.wallMs())}.`,
+    ...Consequences,
+  ];
+  const question = `${flags.to === undefined ? 'Restore' : 'Recover'} volume ${name} on ${Node}?`;
+  await confirm(context, { consequences, question, yes: flags.yes }, signal);
+  const { OperationID: operationId, KeepsReplaced } = await call(Snapshot.ID, false);
+  if (flags.detach === true) return;
+  const volume = await followRestore(context, { name, operationId }, signal);
+  context.out(`${printable(`Restored volume ${name} on ${Node} from snapshot ${id}`)}.\n`);
+  nameServices(context, volume);
+  if (KeepsReplaced === true) context.err(undoHint(name));
+}
+
+async function undo(
+  context: CommandContext,
+  { name, snapshot = '', flags }: RestoreArguments,
+  signal: AbortSignal,
+): Promise<void> {
+  const call = (ID: string, DryRun: boolean): Promise<UndoResponse> =>
+    callRoute(
+      context,
+      'POST /shoal/volumes/restore/undo',
+      { body: { Name: name, ID, DryRun } },
+      signal,
+    );
+  const describe = (one: ReplacedContentInfo): string =>
+    `${one.ID} (${replacedSize([one])}, replaced ${agoText(one.Time, context.clock.wallMs()) ?? ''})`;
+  const { Content, Others, Consequences, Node } = await call(snapshot, true);
+  const consequences = [
+    `The data will be the replaced content ${describe(Content)}.`,
+    ...Consequences,
+    ...(Others.length === 0
+      ? []
+      : [`"shoal volume restore ${shellQuote(name)} --undo ID" chooses another:`]),
+    ...Others.map((one) => `  ${describe(one)}`),
+  ];
+  const question = `Undo the restore of volume ${name} on ${Node}?`;
+  await confirm(context, { consequences, question, yes: flags.yes }, signal);
+  const { OperationID: operationId } = await call(Content.ID, false);
+  if (flags.detach === true) return;
+  const volume = await followRestore(context, { name, operationId }, signal);
+  context.out(`${printable(`Volume ${name} on ${Node} has the content ${Content.ID} again`)}.\n`);
+  nameServices(context, volume);
+}
+
+function nameServices(context: CommandContext, { Services }: ClusterVolume): void {
+  if (Services.length === 0) return;
+  const names = printable(Services.join(' '));
+  context.err(`Its services may still be starting: see "shoal service ps ${names}".\n`);
+}
+
+async function cancel(
+  context: CommandContext,
+  { name, snapshot, flags }: RestoreArguments,
+  signal: AbortSignal,
+): Promise<void> {
+  if (snapshot !== undefined || flags.undo === true)
+    throw usageError('--cancel takes neither a snapshot nor --undo');
+  const query = { name };
+  const { HasHome } = await callRoute(
+    context,
+    'POST /shoal/volumes/restore/cancel',
+    { query },
+    signal,
+  );
+  const state = HasHome
+    ? 'The volume is as it was.'
+    : `The volume has no data, and its services wait for "shoal volume recover ${shellQuote(name)} --to NODE" with --from backup or --from empty.`;
+  context.out(`${printable(`Cancelled the restore of ${name}. ${state}`)}\n`);
+}

@@ -1,0 +1,152 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { invalid, isShoalError, refused } from '../../../common/pure/errors.ts';
+import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import { newBackupSuccess } from '../../../proto/gen/objects.ts';
+import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
+import type { RestoreRequest, RestoreResponse } from '../../../proto/http/volume-backups.ts';
+import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
+import { readVolume } from '../../volumes/rules/changes.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { isHostPath } from '../../volumes/rules/policy.ts';
+import { missingBackupNote } from '../rules/lost-backup.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { newestWarning, shrinkWarning } from '../volumes/shrunk-snapshot.ts';
+import { submitChange } from '../../proposer/submit.ts';
+import { snapshotView } from '../volumes/backup-views.ts';
+import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
+import type { VolumeParts } from '../../controlapi/volumes/survey.ts';
+import { refuseDamagedNewest } from './damaged-snapshot.ts';
+import { restoredPair } from './pair-restore.ts';
+import { pairReportOf } from '../../standby/rules/pairs.ts';
+import { requirePairSpace } from '../../../common/pure/standby/pair-space.ts';
+import { manualLoadSteps } from '../rules/dumps.ts';
+import { deadlines } from '../../deadlines.ts';
+import { missedJobNotes, runsAfter } from '../../releases/missed-jobs.ts';
+
+/** How long the listing of a dry run serves the request that follows it. */
+const listingKeepMs = 60_000;
+
+interface RestoreStarterParts extends VolumeParts {
+  readonly ownNodeId: () => string;
+  readonly list: (
+    node: NodeRow,
+    name: string,
+    signal: AbortSignal,
+  ) => Promise<readonly BackupSnapshot[]>;
+}
+
+/** Checks the request for a volume's restore, and begins its operation. */
+export class RestoreStarter {
+  readonly #parts: RestoreStarterParts;
+  #listed: { key: string; atMs: number; snapshots: readonly BackupSnapshot[] } | undefined;
+
+  constructor(parts: RestoreStarterParts) {
+    this.#parts = parts;
+  }
+
+  async begin(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse> {
+    const { proposer, ownNodeId, newSetId, wallMs } = this.#parts;
+    const { Name: name, Snapshot: ref, To: to, Stack = '' } = request;
+    if (!/^[\w.-]{0,128}$/.test(Stack)) throw invalid('invalid stack name');
+    await proposer.barrier(context.signal);
+    const target = { name, to, ownNodeId: ownNodeId() };
+    const { node, consequences } = planRestore(proposer.view, target);
+    const snapshots = await this.#snapshots(node, request, context.signal);
+    const note = missingBackupNote(proposer.view, volumeRow(proposer.view, name), node.id);
+    const loadSteps = (id: string): string => manualLoadSteps(proposer.view, name, id);
+    const snapshot = findSnapshot(snapshots, { name, ref, content: 'files', note, loadSteps });
+    refuseDamagedNewest(proposer.view, { name, ref }, snapshot, snapshots);
+    // A host path may be on another disk than the volumes.
+    if (!isHostPath(name)) await this.#checkSpace(node, name, snapshot, context.signal);
+    const id = request.DryRun ? '' : newSetId();
+    if (!request.DryRun) {
+      await submitChange(this.#parts, context, (view) => {
+        const plan = planRestore(view, { ...target, to: node.id });
+        const startedAtMs = Math.max(view.clusterMs, Math.floor(wallMs()));
+        const missedRuns = runsAfter(view, name, snapshot.timeMs);
+        const { timeMs: atMs, sizeBytes } = snapshot;
+        const restored = newBackupSuccess({ snapshot: snapshot.id, atMs, sizeBytes });
+        return {
+          reason: reasonWith('volume restore', `${name} from snapshot ${snapshot.id.slice(0, 8)}`),
+          reads: readVolume(view, name),
+          claims: [],
+          ops: restoreOps(view, plan, {
+            id,
+            snapshot: snapshot.id,
+            startedAtMs,
+            stack: Stack,
+            missedRuns,
+            restored,
+          }),
+          result: undefined,
+        };
+      });
+    }
+    const warn = ref === '' || ref === 'latest' ? newestWarning : shrinkWarning;
+    const warning = warn(name, snapshots, snapshot);
+    return {
+      Name: name,
+      Node: nodeName(node),
+      Snapshot: snapshotView(snapshot),
+      Consequences: [
+        ...consequences,
+        ...missedJobNotes(proposer.view, name, snapshot.timeMs),
+        ...(warning === undefined ? [] : [`WARNING: ${warning}.`]),
+      ],
+      KeepsReplaced: keepsReplaced(proposer.view, name, node),
+      OperationID: id,
+    };
+  }
+
+  /** The destination lists, which shows that it can read the repository before anything changes. */
+  async #snapshots(
+    node: NodeRow,
+    { Name, Snapshot, DryRun }: RestoreRequest,
+    signal: AbortSignal,
+  ): Promise<readonly BackupSnapshot[]> {
+    const [key, atMs, last] = [`${node.id}/${Name}`, this.#parts.wallMs(), this.#listed];
+    this.#listed = undefined;
+    const isRecent = last?.key === key && Math.abs(atMs - last.atMs) < listingKeepMs;
+    if (isRecent && !DryRun && last.snapshots.some(({ id }) => id === Snapshot))
+      return last.snapshots;
+    const snapshots = await this.#parts.list(node, Name, signal);
+    if (DryRun) this.#listed = { key, atMs, snapshots };
+    return snapshots;
+  }
+
+  /** Refuses before the user is asked. The node checks again before it writes, so no response is no error. */
+  async #checkSpace(
+    node: NodeRow,
+    name: string,
+    { id, sizeBytes }: BackupSnapshot,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const row = volumeRow(this.#parts.proposer.view, name);
+    const pair = row && restoredPair(row, node.id) && pairReportOf(node, row);
+    // The reported use may predate a prune, so only the node judges the free part.
+    if (pair?.isServing === true) {
+      const freeBytes = pair.sizeBytes * (1 - pair.usedPercent / 100);
+      if (sizeBytes > pair.sizeBytes) requirePairSpace(name, { ...pair, freeBytes }, sizeBytes);
+      return;
+    }
+    let freeBytes;
+    try {
+      const client = nodeVolumesClient(this.#parts.channelTo(node.id));
+      const request = newInspectVolumesRequest({ names: [name], wantedBytes: sizeBytes });
+      ({ freeBytes } = await client.inspectVolumes(request, {
+        signal,
+        deadlineMs: deadlines.volumeInspectMs,
+      }));
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      return;
+    }
+    if (sizeBytes > freeBytes)
+      throw refused(
+        `snapshot ${id.slice(0, 8)} of ${name} needs ${humanBytes(sizeBytes)} beside the volume's current content, and node ${nodeName(node)} has ${humanBytes(freeBytes)} free: free some disk space, for example with "shoal volume prune"`,
+      );
+  }
+}

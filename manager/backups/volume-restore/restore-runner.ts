@@ -1,0 +1,163 @@
+import type { Log } from '../../../common/ports/log.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { newRestoreVolumeJob, type RestoreVolumeJob } from '../../../proto/gen/backups.ts';
+import { VolumeOperationState, type VolumeOperation, Table } from '../../../proto/gen/objects.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
+import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
+import { nodeNameOf } from '../../reports/timeline/names.ts';
+import { clusterRestore } from '../../store/cluster-restore.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { OperationRunner } from '../../volumes/operation.ts';
+import { NodeJobs, type NodeJobParts } from '../repository/node-jobs.ts';
+import { snapshotsBefore, snapshotText } from '../volumes/shrunk-snapshot.ts';
+import { restoredPair } from './pair-restore.ts';
+import { nodeRefOf } from '../../volumes/rules/copies.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { previewLabel } from '../../../common/pure/previews.ts';
+import { errorOf, orUndefined } from '../../../common/run/failures.ts';
+import { repeatable } from '../../leader/node-step.ts';
+
+const discardMs = 30_000;
+const untilRemoved = { repeat: 'until-removed' } as const;
+
+interface Target {
+  readonly jobs: NodeJobs;
+  readonly job: RestoreVolumeJob;
+}
+
+export interface RestoreParts extends NodeJobParts {
+  readonly log: Log;
+}
+
+/**
+ * Runs `operationRestore`: the node fills a new directory for each volume while the tasks run, and swaps them in once
+ * the tasks have stopped. A recovery on another node does not wait for the tasks of the lost home.
+ *
+ * @param leadership aborts when the term ends. The next leader then continues with the staged directory.
+ */
+export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): OperationRunner {
+  return async (run, signal) => {
+    const { id: operationId, toNodeId: nodeId, snapshot, state, replacedId } = run.operation;
+    // An import has staged its files before the operation began.
+    const isImport = run.operation.importSource !== '';
+    const { view } = parts.proposer;
+    const node = { nodeId, nodeName: nodeNameOf(view, nodeId) };
+    const targets = run.volumes.map((row) => ({
+      jobs:
+        isImport || replacedId !== '' || run.operation.source
+          ? new NodeJobs(parts, node)
+          : NodeJobs.ofVolume(parts, node, row.id),
+      job: restoreJob(view, row, row.operation ?? run.operation),
+    }));
+    const step = async (
+      verb: 'stage' | 'swap',
+      { jobs, job }: Target,
+      isCommitted = false,
+    ): Promise<void> => {
+      try {
+        const options = isCommitted ? untilRemoved : repeatable;
+        await jobs.run((client) => client.restore(verb, job, signal), signal, options);
+      } catch (error) {
+        if (!isShoalError(error, 'corrupt') || snapshot === '') throw error;
+        const advice = await adviceAfterDamage({ jobs, job }, nodeRefOf(view, nodeId), signal);
+        throw new ShoalError('corrupt', `${error.message}. Nothing was changed. ${advice}`);
+      }
+    };
+    try {
+      // After the stop, an earlier leader may have swapped. A failure here would hide that.
+      if (state === VolumeOperationState.operationPreparing && !isImport)
+        for (const one of targets) await step('stage', one);
+      if (targets.some(({ job }) => !job.recover)) await run.stopTasks();
+      // Not cut short for the tasks' sake, because only the answer tells whether the swap has happened. Several volumes must not stay half swapped.
+      for (const one of targets) await step('swap', one, targets.length > 1);
+    } catch (error) {
+      for (const one of targets) {
+        const active = activeOperation(volumeRow(parts.proposer.view, one.job.name));
+        if (!signal.aborted || active?.id !== operationId) await discard(parts, one, leadership);
+      }
+      throw error;
+    }
+  };
+}
+
+export function restoreJob(
+  view: StoreView,
+  row: VolumeRow,
+  operation: VolumeOperation,
+): RestoreVolumeJob {
+  const labels = new Map(volumeLabels(view, row.id, operation.stack));
+  const { preview, history } = view.row(Table.stacks, operation.stack)?.releases ?? {};
+  const copied = history?.at(-1)?.checkpoint?.volumes;
+  if (operation.source && preview) labels.set(previewLabel, preview.id);
+  return newRestoreVolumeJob({
+    name: row.id,
+    lineage: row.home.lineage,
+    generation: row.home.generation,
+    operationId: operation.id,
+    snapshot: operation.snapshot,
+    recover: row.home.nodeId !== operation.toNodeId,
+    labels,
+    checkpointId: operation.source?.id ?? '',
+    sizeBytes: copied?.find(({ name }) => name === operation.source?.name)?.sizeBytes ?? 0,
+    sourceName: operation.source?.name ?? '',
+    onlyEmpty: operation.importSource !== '' && !operation.overwrite,
+    replacedId: operation.replacedId,
+    pairId: restoredPair(row, operation.toNodeId)?.pairId ?? '',
+    ...dumpTarget(view, row.id, operation.id),
+  });
+}
+
+/** The restore of a cluster empties a volume before it loads a dump. */
+function dumpTarget(view: StoreView, name: string, operationId: string): Partial<RestoreVolumeJob> {
+  const entry = clusterRestore(view)?.volumes.find((one) => one.name === name);
+  return entry?.load?.operationId === operationId
+    ? { asEmpty: true, snapshot: entry.snapshot }
+    : {};
+}
+
+async function adviceAfterDamage(
+  { jobs, job }: Target,
+  to: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const listing = jobs.run((client) => client.snapshots(signal), signal);
+  const all = (await orUndefined(listing, signal)) ?? [];
+  const damaged = all.find(({ id }) => id === job.snapshot);
+  if (damaged === undefined)
+    return `Choose another from "shoal volume snapshots ${shellQuote(job.name)}"`;
+  const before = snapshotsBefore(all, damaged).at(-1);
+  if (before === undefined) return 'The repository has no earlier snapshot';
+  const verb = job.recover
+    ? `recover ${job.name} --to ${to} --from backup --snapshot`
+    : `restore ${job.name}`;
+  return `Try the snapshot before, ${snapshotText(before)}, with "shoal volume ${verb} ${shellQuote(before.id.slice(0, 8))}"`;
+}
+
+export async function discard(
+  { clock, log }: RestoreParts,
+  { jobs, job }: Target,
+  signal: AbortSignal,
+): Promise<void> {
+  const discarding = withDeadline({ clock, durationMs: discardMs, signal }, (inner) =>
+    jobs.run((client) => client.restore('discard', job, inner), inner),
+  );
+  const error = await errorOf(discarding);
+  if (error)
+    log.at('warn', 'cannot remove the files of a failed restore', { name: job.name, error });
+}
+
+/** The labels with which a task would have created the volume, such as its stack's name. */
+export function volumeLabels(
+  view: StoreView,
+  name: string,
+  stack = '',
+): ReadonlyMap<string, string> {
+  if (stack !== '') return new Map([[stackNamespaceLabel, stack]]);
+  const mounts = slotsUsing(view, name).flatMap(
+    ({ service }) => service.current.spec.task?.container?.mounts ?? [],
+  );
+  return mounts.find(({ source }) => source === name)?.volumeLabels ?? new Map();
+}

@@ -1,0 +1,326 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import type {
+  VolumeBackupApi,
+  Download,
+  SnapshotPath,
+} from '../../../proto/ports/volume-backup-api.ts';
+import type { Calendar } from '../../../common/pure/calendar.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
+import type { BackupSnapshot, SnapshotPathJob } from '../../../proto/gen/backups.ts';
+import { newBackupRepository, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
+import type {
+  BackupRepositoryInfo,
+  BackupStatus,
+  RestoreRequest,
+  RestoreResponse,
+  SetRepositoryRequest,
+  SetRepositoryResponse,
+  VolumeSnapshot,
+  SnapshotFile,
+} from '../../../proto/http/volume-backups.ts';
+import { isSnapshotDamaged } from '../rules/backup-checks.ts';
+import { restoredBackup } from '../rules/backup-coverage.ts';
+import { backupRepository, retentionInForce, storedBackups } from '../rules/backups.ts';
+import { backupMethod, isExtraDump } from '../rules/backup-method.ts';
+import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { whyReadOnly } from '../rules/location-owner.ts';
+import { cleanPath, describeVolume } from '../../volumes/rules/policy.ts';
+import { formatRetention } from '../rules/retention.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { isStateBehind } from '../cluster/rules/stored-state.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { backupRepositoryId } from '../../store/tables/backup-repositories.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { LocationGuard } from '../repository/location-guard.ts';
+import type { NodeBackupClient } from '../repository/node-client.ts';
+import { jobNodeOf, NodeJobs, requireStorage, type NodeJobParts } from '../repository/node-jobs.ts';
+import { clusterRepository } from '../repository/repositories.ts';
+import { unsavedDataWarning } from '../rules/unsaved-data.ts';
+import { newestWarning } from './shrunk-snapshot.ts';
+import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
+import { findNode } from '../../controlapi/nodes/node.ts';
+import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { backupStatus, snapshotView, fileView } from './backup-views.ts';
+import { refuseDamagedNewest } from '../volume-restore/damaged-snapshot.ts';
+import { defaultScheduleView, lowerToDefault } from './default-schedule.ts';
+import { withOwner } from '../repository/location-ownership.ts';
+import { clusterBackupRequest, clusterBackupStatus } from '../cluster/cluster-backup-request.ts';
+import {
+  repositorySpec,
+  repositoryWarnings,
+  shownLocation,
+} from '../repository/repository-spec.ts';
+import { findSnapshot } from '../volume-restore/restore-plan.ts';
+import { RestoreStarter } from '../volume-restore/begin-restore.ts';
+import type { VolumeParts } from '../../controlapi/volumes/survey.ts';
+import { ownsVolume } from '../../releases/owners.ts';
+import { isSnapshotOf } from '../../store/tables/volumes.ts';
+import { missingBackupNote } from '../rules/lost-backup.ts';
+
+const passwordBytes = 24;
+
+interface BackupControlParts extends SubmitParts {
+  readonly ca: CaParts;
+  readonly locationGuard?: LocationGuard;
+  readonly calendar: Calendar;
+  readonly wallMs: () => number;
+  /** This manager's node. Without it, the leader's node runs the jobs that belong to no home. */
+  readonly nodeId?: string;
+  readonly leaderNodeId: () => string;
+}
+
+/** The use cases of volume backups on one manager. */
+export class BackupControl implements VolumeBackupApi {
+  readonly #parts: BackupControlParts;
+  readonly #jobParts: NodeJobParts;
+  readonly #restores: RestoreStarter;
+
+  constructor(parts: BackupControlParts, streams: StreamOpener & Pick<VolumeParts, 'channelTo'>) {
+    this.#parts = parts;
+    const { proposer, ca } = parts;
+    this.#jobParts = { proposer, streams, clock: ca.clock };
+    this.#restores = new RestoreStarter({
+      ...parts,
+      channelTo: (nodeId) => streams.channelTo(nodeId),
+      ownNodeId: () => this.#ownNodeId,
+      list: (node, name, signal) => this.#list(node, name, signal),
+    });
+  }
+
+  async repository({ signal }: RequestContext): Promise<BackupRepositoryInfo> {
+    await this.#parts.proposer.barrier(signal);
+    const { location, environment, clusterSchedule } = requireStorage(this.#view);
+    return {
+      Location: shownLocation(location),
+      Environment: [...environment.keys()].toSorted(),
+      Default: defaultScheduleView(this.#view),
+      ReadData: !requireStorage(this.#view).skipsReading,
+      Cluster: {
+        ...backupStatus(backupRepository(this.#view)?.backups),
+        Schedule: clusterSchedule,
+      },
+    };
+  }
+
+  async setRepository(
+    context: RequestContext,
+    request: SetRepositoryRequest,
+  ): Promise<SetRepositoryResponse> {
+    const { proposer, ca, calendar, refusal } = this.#parts;
+    await proposer.barrier(context.signal);
+    // The check creates a repository, which must not be left with a password that was never stored.
+    const refused = refusal?.();
+    if (refused !== undefined) throw refused;
+    const row = backupRepository(this.#view);
+    const generated = ca.entropy.bytes(passwordBytes).toBase64().replaceAll(/[+/]/g, 'x');
+    const given = { stored: row?.spec, generated, calendar, nowMs: this.#nowMs };
+    const wanted = repositorySpec(request, given);
+    const isGenerated = row === undefined && request.Password === undefined;
+    const check = (create: boolean): Promise<boolean> =>
+      this.#check(wanted, { isGenerated, create }, context.signal);
+    const owning = { view: this.#view, nodeId: this.#ownNodeId, guard: this.#parts.locationGuard };
+    const spec = await withOwner({ ...owning, check }, wanted, request, context.signal);
+    const facet = { ...homeOf.backupRepositorySpec, key: backupRepositoryId };
+    const value = newBackupRepository({ id: backupRepositoryId, spec });
+    const op = row
+      ? putOp(facet, { kind: 'backupRepositorySpec', value: spec })
+      : createOp({ kind: 'backupRepository', value });
+    const lowered = await submitChange(this.#parts, context, (view) => {
+      if (backupRepository(this.#view)?.specVersion !== row?.specVersion)
+        throw new ShoalError('conflict', 'the repository was changed in the meantime; try again');
+      const lower = lowerToDefault(view, request.Keep);
+      const reads = [readOf(facet, row?.specVersion ?? 0), ...lower.reads];
+      const ops = [op, ...lower.ops];
+      return { reason: 'volume repository set', reads, claims: [], ops, result: lower.warnings };
+    });
+    return {
+      Location: shownLocation(spec.location),
+      ReadOnly: whyReadOnly(this.#view),
+      GeneratedPassword: isGenerated ? generated : undefined,
+      Warnings: [...repositoryWarnings(spec, row?.spec), ...lowered],
+      Default: defaultScheduleView(this.#view),
+    };
+  }
+
+  async status({ signal, scope }: RequestContext, given: string): Promise<BackupStatus> {
+    await this.#parts.proposer.barrier(signal);
+    const name = cleanPath(given);
+    const volume = volumeRow(this.#view, name);
+    if (volume === undefined || !ownsVolume(this.#view, scope, name)) throw noHome(name);
+    const keep = retentionInForce(this.#view, volume);
+    const { mode, hasExtraDump } = backupMethod(this.#view, name);
+    const { unsaved } = volume.backups?.success ?? { unsaved: '' };
+    return {
+      ...backupStatus(volume.backups, restoredBackup(this.#view, volume)),
+      Keep: formatRetention(keep),
+      ExtraDump: hasExtraDump || undefined,
+      Unread: backupRepository(this.#view)?.spec.skipsReading || undefined,
+      Unsaved: mode === 'command' ? undefined : unsavedDataWarning(this.#view, { name, unsaved }),
+      StateBehind: isStateBehind(this.#view),
+    };
+  }
+
+  request(context: RequestContext, given: string): Promise<BackupStatus> {
+    const name = cleanPath(given);
+    return submitChange(this.#parts, context, (view) => {
+      requireStorage(view);
+      const readOnly = whyReadOnly(view);
+      if (readOnly !== undefined) throw new ShoalError('failedPrecondition', readOnly);
+      const stored = volumeRow(view, name) && storedBackups(view, name);
+      if (stored === undefined || !ownsVolume(view, context.scope, name)) throw noHome(name);
+      const state = { ...stored.state, requested: stored.state.requested + 1 };
+      const reason = reasonWith('backup requested', name);
+      const ops = [stored.put(state)];
+      return { reason, reads: [stored.read], claims: [], ops, result: backupStatus(state) };
+    });
+  }
+
+  async clusterStatus({ signal }: RequestContext): Promise<BackupStatus> {
+    await this.#parts.proposer.barrier(signal);
+    return clusterBackupStatus(this.#view);
+  }
+
+  requestCluster(context: RequestContext, isQuick: boolean): Promise<BackupStatus> {
+    return submitChange(this.#parts, context, (view) => clusterBackupRequest(view, isQuick));
+  }
+
+  async snapshots(
+    { signal, scope }: RequestContext,
+    given: string,
+  ): Promise<readonly VolumeSnapshot[]> {
+    await this.#parts.proposer.barrier(signal);
+    const name = cleanPath(given);
+    if (!ownsVolume(this.#view, scope, name))
+      throw new ShoalError(
+        'permissionDenied',
+        'a stack token sees only the snapshots of volumes that its stacks already have',
+      );
+    const listed = await this.#list(this.#readerOf(name), name, signal);
+    // An earlier volume of this name may have been another stack's.
+    const row = volumeRow(this.#view, name);
+    const all = listed.filter(
+      (one) => scope === undefined || (row !== undefined && isSnapshotOf(row, one)),
+    );
+    const newest = all.findLast((one) => !isExtraDump(one));
+    return all.map((one) => ({
+      ...snapshotView(one),
+      Extra: isExtraDump(one) || undefined,
+      Damaged: isSnapshotDamaged(volumeRow(this.#view, name)?.backups, one.id) || undefined,
+      Warning: one === newest ? newestWarning(name, all, one) : undefined,
+    }));
+  }
+
+  restore(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse> {
+    return this.#restores.begin(context, request);
+  }
+
+  async dump({ signal }: RequestContext, query: SnapshotPath, reading: AbortSignal): Download {
+    const { jobs, value } = await this.#open(query, 'command', signal);
+    const job = { kind: 'dump', value: { snapshot: value.snapshot } } as const;
+    return await jobs.run((client) => client.export(job, reading), signal);
+  }
+
+  async files({ signal }: RequestContext, query: SnapshotPath): Promise<readonly SnapshotFile[]> {
+    const { jobs, value } = await this.#open(query, 'files', signal);
+    return (await jobs.run((client) => client.listFiles(value, signal), signal)).entries.map(
+      fileView,
+    );
+  }
+
+  async export({ signal }: RequestContext, query: SnapshotPath, reading: AbortSignal): Download {
+    const { jobs, value } = await this.#open(query, 'files', signal);
+    return await jobs.run((one) => one.export({ kind: 'exportSnapshot', value }, reading), signal);
+  }
+
+  /** Finds a snapshot, and the node that reads it. */
+  async #open(
+    { name: given, ref, path = '', isRecursive = false }: SnapshotPath,
+    content: 'files' | 'command',
+    signal: AbortSignal,
+  ): Promise<{ readonly jobs: NodeJobs; readonly value: SnapshotPathJob }> {
+    const steps = path.split('/').filter((step) => step !== '' && step !== '.');
+    if (steps.includes('..') || path.includes('\0'))
+      throw new ShoalError('invalidArgument', `${JSON.stringify(path)} is no path within a volume`);
+    await this.#parts.proposer.barrier(signal);
+    const name = cleanPath(given);
+    const node = this.#readerOf(name);
+    const snapshots = await this.#list(node, name, signal);
+    const loadSteps = (): string => '"shoal volume dump" prints it';
+    const note = missingBackupNote(this.#view, volumeRow(this.#view, name), node.id);
+    const snapshot = findSnapshot(snapshots, { name, ref, content, note, loadSteps });
+    refuseDamagedNewest(this.#view, { name, ref }, snapshot, snapshots);
+    const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
+    return { jobs, value: { snapshot: snapshot.id, path: steps.join('/'), isRecursive } };
+  }
+
+  get #view(): StoreView {
+    return this.#parts.proposer.view;
+  }
+
+  get #nowMs(): number {
+    return Math.max(this.#view.clusterMs, Math.floor(this.#parts.wallMs()));
+  }
+
+  get #ownNodeId(): string {
+    return this.#parts.nodeId ?? this.#parts.leaderNodeId();
+  }
+
+  /** The node that reads a volume's repository: its home, or else this manager, which has the master password anyway. */
+  #readerOf(name: string): NodeRow {
+    const volume = volumeRow(this.#view, name);
+    const home = volume && homeNode(this.#view, volume);
+    return isReporting(home) ? home : findNode(this.#view, this.#ownNodeId);
+  }
+
+  #list(node: NodeRow, name: string, signal: AbortSignal): Promise<readonly BackupSnapshot[]> {
+    const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
+    return this.#query(jobs, (client, inner) => client.snapshots(inner), signal);
+  }
+
+  /** Opens or creates the cluster's own repository. It shows whether the master password is that of the location. */
+  async #check(
+    spec: BackupRepositorySpec,
+    { isGenerated, create }: { readonly isGenerated: boolean; readonly create: boolean },
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const node = jobNodeOf(findNode(this.#view, this.#ownNodeId));
+    const jobs = new NodeJobs(this.#jobParts, node, clusterRepository(spec));
+    try {
+      return await this.#query(jobs, (client, inner) => client.check({ create }, inner), signal);
+    } catch (error) {
+      if (!isShoalError(error, 'permissionDenied')) throw error;
+      const cause = isGenerated ? 'the location already holds backups' : error.message;
+      throw new ShoalError(
+        'failedPrecondition',
+        `${cause}: give the master password of those backups with --password-file, or choose another location`,
+      );
+    }
+  }
+
+  /** Runs a job for which a client waits. */
+  #query<Result>(
+    jobs: NodeJobs,
+    job: (client: NodeBackupClient, signal: AbortSignal) => Promise<Result>,
+    signal: AbortSignal,
+  ): Promise<Result> {
+    const { clock } = this.#jobParts;
+    const durationMs = limits.backupQueryMs;
+    const error = (): Error =>
+      new ShoalError('unavailable', `the repository did not respond within ${durationMs / 1000} s`);
+    return withStallLimit({ clock, durationMs, signal, error }, (inner) =>
+      jobs.run((client) => job(client, inner), inner),
+    );
+  }
+}
+
+function noHome(name: string): ShoalError {
+  return new ShoalError(
+    'notFound',
+    `${describeVolume(name)} has no home, so it has no backups: see "shoal volume ls" for its full name, and the label shoal.volumes`,
+  );
+}

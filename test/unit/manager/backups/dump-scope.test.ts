@@ -1,0 +1,129 @@
+import { describe, expect, test } from 'vitest';
+
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { volumeSamples } from '../../../../manager/reports/metrics/volume-samples.ts';
+import { storedBackups } from '../../../../manager/backups/rules/backups.ts';
+import { MountType, newContainerSpec, newMount } from '../../../../proto/gen/specs.ts';
+import { admin, BackupsRig } from '../../../lib/manager/backups-rig.ts';
+
+const pgdata = '/var/lib/postgresql/data';
+const both = 'command files';
+
+/** A service with the volume `data` at `path`, and `uploads` at `second`. */
+async function deployed({
+  image = 'app',
+  path = '/data',
+  second = '/uploads',
+  env = [],
+  copy = {},
+  ...labels
+}) {
+  const rig = new BackupsRig();
+  const mounts = Object.entries({ data: path, uploads: second }).map(([source, target]) =>
+    newMount({ type: MountType.volume, source, target }),
+  );
+  await rig.setRepository();
+  await rig.deploy(
+    { command: 'pg_dumpall', ...labels },
+    { task: { container: newContainerSpec({ image, env, mounts }) } },
+  );
+  await rig.fill('data', copy);
+  await rig.fill('uploads');
+  return rig;
+}
+
+const contents = async (rig, name) =>
+  (await rig.backups.snapshots(admin, name)).map(({ Content }) => Content).join(' ');
+const holding = (database, databaseFile) => ({ database, databaseFile });
+
+test.each([
+  [{ path: pgdata }, 'command', 'files'],
+  [{ path: pgdata, command: 'pg_dump -h db shop' }, 'command', 'files'],
+  [{ copy: holding('PostgreSQL', 'PG_VERSION') }, 'command', 'files'],
+  [{ image: 'mariadb', path: '/var/lib/mysql', command: '/dump.sh' }, 'command', 'files'],
+  [{ image: 'redis', command: 'redis-cli --rdb -' }, 'command', 'files'],
+  [{ path: pgdata, second: '/wal', env: ['POSTGRES_INITDB_WALDIR=/wal'] }, 'command', 'command'],
+  [{ replaces: '/data/' }, 'command', 'files'],
+  [{ replaces: '/data, /uploads' }, 'command', 'command'],
+  [{ path: pgdata, replaces: 'none' }, both, both],
+  [{ image: 'wordpress', command: 'mysqldump -h mysql blog' }, both, both],
+  [{ copy: holding('SQLite', 'gitea.db'), command: 'sqlite3 gitea.db .dump' }, both, both],
+  [{ copy: holding('PostgreSQL', 'pg/PG_VERSION'), env: ['PGDATA=/data/pg'] }, both, both],
+  [{ path: pgdata, command: 'pg_dump postgres://me:pw@other/shop' }, both, both],
+  [{ path: pgdata, env: ['PGHOST=other'] }, both, both],
+  [{ path: pgdata, command: 'mysqldump blog' }, both, both],
+  [{ path: pgdata, second: '/var/lib/mysql' }, both, both],
+])('the backups of %j hold %s, and %s', async (options, data, uploads) => {
+  const rig = await deployed(options);
+  await rig.backUp('data');
+  await rig.backUp('uploads');
+  expect([await contents(rig, 'data'), await contents(rig, 'uploads')]).toEqual([data, uploads]);
+});
+
+test('the label shoal.backup.replaces is checked', async () => {
+  await expect(deployed({ replaces: 'data' })).rejects.toThrow('absolute paths in the container');
+  expect(await new BackupsRig().deploy({ command: 'dump', replaces: '/typo' })).toContainEqual(
+    expect.stringContaining('names /typo, where the service mounts no volume'),
+  );
+});
+
+describe('an extra dump', () => {
+  test('and the files are each found, and expire apart', async () => {
+    const rig = await deployed({ keep: '1' });
+    await rig.backUp();
+    const seriesOf = (...steps) =>
+      rig.jobs.filter(({ step }) => steps.includes(step)).map(({ series }) => series);
+    expect(new Set(seriesOf('forget')).size).toBe(2);
+    expect(seriesOf('forget')).toEqual(seriesOf('command', 'pause'));
+    const output = await rig.backups.dump(admin, { name: 'data', ref: '' }, admin.signal);
+    expect(Buffer.concat(await Array.fromAsync(output)).toString()).toBe('dump of 1');
+    rig.hooks.pause = () => Promise.reject(new ShoalError('storageFailed', 'no'));
+    await rig.backUp();
+    const listed = await rig.backups.snapshots(admin, 'data');
+    expect(listed.map(({ Extra }) => Extra)).toEqual([true, undefined, true]);
+    expect((await rig.restore()).Snapshot.ID).toMatch(/^2/);
+  });
+
+  test('that fails makes the backup fail, which stores the files and expires nothing', async () => {
+    const rig = await deployed({ keep: '1' });
+    rig.hooks.command = () => Promise.reject(new ShoalError('failedPrecondition', 'exit 1'));
+    expect(await rig.backUp()).toMatchObject({
+      Failed: true,
+      Error: expect.stringMatching(/the files are stored, but the dump is not.*exit 1/),
+    });
+    expect(await contents(rig, 'data')).toBe('files');
+    expect(rig.takeSteps()).not.toContain('forget@n2');
+  });
+});
+
+test('uploads for which 0.4.0 stored a dump count as not backed up, until a minute later', async () => {
+  const rig = await deployed({ path: pgdata, schedule: '@daily' });
+  await rig.pass(120_000);
+  const stored = storedBackups(rig.view, 'uploads');
+  const { state } = stored;
+  rig.fixture.change({
+    ops: [stored.put({ ...state, success: { ...state.success, hasFiles: false } })],
+  });
+  const risks = async () =>
+    (await rig.api.risks.list(admin)).filter(({ Kind }) => Kind === 'volume-no-backup');
+  expect(await risks()).toMatchObject([
+    {
+      Cause: expect.stringContaining('no current backup of its files'),
+      Remedy: 'run "shoal volume backup uploads"',
+    },
+  ]);
+  expect([...volumeSamples(rig.view)].map(({ labels }) => labels.volume)).not.toContain('uploads');
+  rig.takeSteps();
+  await rig.pass(600_000);
+  expect([rig.takeSteps(), await risks()]).toEqual([['pause@n2'], []]);
+});
+
+test('a dump does not run while the backup of another volume pauses its container', async () => {
+  const rig = await deployed({ path: pgdata, schedule: '@daily' });
+  rig.hooks.command = rig.hooks.pause = (signal) => rig.clock.sleep(60_000, signal);
+  rig.takeSteps();
+  await rig.pass(90_000);
+  expect(rig.takeSteps()).toEqual(['command@n2']);
+  await rig.pass(60_000);
+  expect(rig.takeSteps()).toEqual(['pause@n2']);
+});

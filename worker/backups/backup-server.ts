@@ -1,0 +1,232 @@
+import { backupStream } from '../../common/ports/backup-stream.ts';
+import type { Log } from '../../common/ports/log.ts';
+import type { ByteStream, StreamHandler } from '../../common/ports/streams.ts';
+import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
+import {
+  BackupPass,
+  decodeBackupJob,
+  encodeBackupResult,
+  newBackupResult,
+  type BackupJob,
+  type BackupResult,
+  type BackupSnapshot,
+  type RestoreVolumeJob,
+  type ResticRepository,
+} from '../../proto/gen/backups.ts';
+import { loadDump } from './dump-load.ts';
+import { Housekeeper } from './housekeeper.ts';
+import { isCheckJob, runCheckJob, type CheckJob } from './check-jobs.ts';
+import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
+import type { Repository } from './port.ts';
+import { listFiles } from './snapshot-files.ts';
+import { manualTags } from './snapshot-tags.ts';
+import {
+  describeSnapshot,
+  factTags,
+  findSnapshot,
+  openOrCreate,
+  storeFile,
+  validOnly,
+} from './snapshots.ts';
+import { VolumeArchives } from './volume-archives.ts';
+import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
+import { VolumeRestore } from './volume-restore.ts';
+import { StandbyBackup } from './standby-backup.ts';
+import { Checkpoints } from './checkpoint-job.ts';
+import { awaitResumed } from './leftover-pauses.ts';
+import { VolumeWriters } from './volume-writers.ts';
+import { piecesOf } from '../../proto/streams/join.ts';
+
+const engineRetryMs = 2000;
+const sweepMs = 300_000;
+/** The jobs that read a snapshot's data without holding its volume. A prune would make that data look lost. */
+const readers = new Set([
+  'dump',
+  'listFiles',
+  'exportSnapshot',
+  'testRestore',
+  'loadDump',
+  'loadImage',
+]);
+
+export interface BackupServerParts extends VolumeBackupParts, ImageJobParts {
+  readonly log: Log;
+}
+
+/** Runs the jobs of `proto/backups.proto`. */
+export class BackupServer implements StreamHandler {
+  readonly name: string = backupStream;
+  readonly roles = ['manager'] as const;
+  readonly #parts: BackupServerParts;
+  readonly #housekeeper: Housekeeper;
+  readonly #writers: VolumeWriters;
+  readonly #backup: VolumeBackup;
+  readonly #checkpoints: Checkpoints;
+  readonly #standby: StandbyBackup;
+  readonly #restore: VolumeRestore;
+  readonly #archives: VolumeArchives;
+
+  constructor(parts: BackupServerParts) {
+    this.#parts = parts;
+    this.#housekeeper = new Housekeeper(parts);
+    this.#writers = new VolumeWriters(parts);
+    this.#backup = new VolumeBackup(parts, this.#writers);
+    this.#checkpoints = new Checkpoints({ ...parts, writers: this.#writers });
+    this.#standby = new StandbyBackup(parts);
+    this.#restore = new VolumeRestore(parts);
+    this.#archives = new VolumeArchives({ ...parts, writers: this.#writers });
+  }
+
+  /** Ends the pauses of an earlier daemon, and cleans up after its restores. */
+  async cleanUp(signal: AbortSignal): Promise<void> {
+    await Promise.all([awaitResumed(this.#parts, signal), this.#removeSnapshots(signal)]);
+    await this.#withEngine(() => this.#parts.shadows.removeLeftovers(), signal);
+    await this.#removeLeftovers(signal);
+  }
+
+  /** Removes the staged files of restores and imports whose end the node has missed, until `signal` aborts. */
+  async sweep(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.#parts.clock.sleep(sweepMs, signal);
+      await this.#removeSnapshots(signal);
+      await this.#removeLeftovers(signal);
+    }
+  }
+
+  async #removeSnapshots(signal: AbortSignal): Promise<void> {
+    await this.#withEngine(async () => this.#parts.copySnapshots?.removeLeftovers(), signal);
+  }
+
+  async #removeLeftovers(signal: AbortSignal): Promise<void> {
+    await this.#withEngine(() => this.#restore.removeLeftovers(signal), signal);
+    await this.#withEngine(() => this.#archives.removeLeftovers(signal), signal);
+    await this.#parts.clearScratch();
+  }
+
+  async serve(stream: ByteStream, request: Uint8Array): Promise<void> {
+    const { repository: access, job } = decodeBackupJob(request);
+    if (access === undefined || job === undefined)
+      throw new ShoalError('notImplemented', 'the node does not know this kind of backup job');
+    using _reader = readers.has(job.kind) ? this.#housekeeper.reading(access.location) : undefined;
+    const result = await (isCheckJob(job)
+      ? runCheckJob(this.#parts, access, job, stream.signal)
+      : this.#run(access, job, stream));
+    if (result === undefined) return;
+    const hasStored = ['backUp', 'storeFile'].includes(job.kind) && result.snapshots.length > 0;
+    const storageHost = hasStored
+      ? await this.#parts.storageHostOf(access.location)
+      : result.storageHost;
+    await stream.write(encodeBackupResult({ ...result, storageHost }));
+  }
+
+  /** Repeats `work` until the engine responds. */
+  async #withEngine(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    const { clock, log } = this.#parts;
+    for (; ; await clock.sleep(engineRetryMs, signal)) {
+      try {
+        return await work();
+      } catch (error) {
+        if (signal.aborted || !isShoalError(error)) throw error;
+        if (error.code === 'engineUnavailable') continue;
+        log.at('warn', 'cannot clean up after an interrupted backup or restore', { error });
+        return;
+      }
+    }
+  }
+
+  async #run(
+    access: ResticRepository,
+    job: Exclude<BackupJob['job'], CheckJob | undefined>,
+    stream: ByteStream,
+  ): Promise<BackupResult | void> {
+    const { signal } = stream;
+    const repository = this.#parts.repository(access);
+    switch (job.kind) {
+      case 'check':
+        if (!job.value.create) return { ...(await list(repository, signal)), snapshots: [] };
+        await openOrCreate(repository, signal);
+        return newBackupResult({ repositoryExists: true });
+      case 'list':
+        return await list(repository, signal);
+      case 'backUp':
+        return await (job.value.pass === BackupPass.passStandby ? this.#standby : this.#backup).run(
+          access,
+          job.value,
+          signal,
+        );
+      case 'housekeeping':
+        return await this.#housekeeper.run(repository, access.location, job.value, signal);
+      case 'stage':
+        return await this.#stage(repository, job.value, signal);
+      case 'swap':
+      case 'discard':
+        await this.#restore[job.kind](job.value, signal);
+        return newBackupResult();
+      case 'importVolume':
+        return newBackupResult({ onlyDirectory: await this.#archives.stage(job.value, stream) });
+      case 'exportVolume':
+        return await this.#archives.export(job.value, stream);
+      case 'exportSnapshot':
+        return await this.#archives.exportSnapshot(repository, job.value, stream);
+      case 'listFiles':
+        return newBackupResult({ entries: await listFiles(repository, job.value, signal) });
+      case 'dump':
+        return await dump(repository, job.value.snapshot, stream);
+      case 'storeFile': {
+        await openOrCreate(repository, signal);
+        const source = { fileName: job.value.fileName, content: () => piecesOf(stream) };
+        const tags = [
+          ...factTags('series', job.value.series),
+          ...factTags('needs', job.value.needs),
+          ...manualTags(job.value),
+        ];
+        return resultOf(await storeFile(repository, source, tags, signal));
+      }
+      case 'storeImage':
+        return resultOf(await storeImage(this.#parts, repository, job.value, signal));
+      case 'checkpoint':
+      case 'prepareCheckpoint':
+        return await this.#checkpoints.take(job.value, stream);
+      case 'estimateCheckpoint':
+        return await this.#checkpoints.estimate(job.value, signal);
+      case 'removeCheckpoint':
+        await this.#parts.shadows.removeKept(job.value);
+        this.#parts.copies.refresh();
+        return undefined;
+      case 'loadDump':
+        return await loadDump(this.#parts, repository, job.value, signal);
+      case 'loadImage':
+        return await loadImage(this.#parts, repository, job.value, signal);
+    }
+  }
+
+  async #stage(
+    repository: Repository,
+    job: RestoreVolumeJob,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
+    if (job.replacedId === '' && job.checkpointId === '')
+      return resultOf(await this.#restore.stage(repository, job, signal));
+    await this.#restore.stageLocal(job, signal);
+    return newBackupResult();
+  }
+}
+
+function resultOf(snapshot: BackupSnapshot): BackupResult {
+  return newBackupResult({ snapshots: [snapshot] });
+}
+
+async function list(repository: Repository, signal: AbortSignal): Promise<BackupResult> {
+  const all = await repository.snapshots(signal);
+  const snapshots = validOnly(all).map(describeSnapshot);
+  return newBackupResult({ snapshots, repositoryExists: all !== undefined });
+}
+
+async function dump(repository: Repository, wanted: string, stream: ByteStream): Promise<void> {
+  const { id, fileName } = describeSnapshot(await findSnapshot(repository, wanted, stream.signal));
+  if (fileName === '')
+    throw refused(
+      `snapshot ${id.slice(0, 8)} holds a volume's files, not the output of a command: restore it instead`,
+    );
+  for await (const bytes of repository.dump(id, fileName, stream.signal)) await stream.write(bytes);
+}

@@ -1,0 +1,342 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { HostVolume } from '../../proto/ports/volume-host.ts';
+import { lastingRefusal, refused, ShoalError } from '../../common/pure/errors.ts';
+import type { BackupSnapshot, RestoreVolumeJob } from '../../proto/gen/backups.ts';
+import { CopyState } from '../../proto/gen/objects.ts';
+import { isLiveAt, usedBy, type CopyRepair, type LocalCopies } from '../volumes/local-copies.ts';
+import { isHostPath } from '../volumes/users.ts';
+import type { BackupFiles, PathFiles, Repository, StoredSnapshot } from './port.ts';
+import { asTagValue, describeSnapshot, factOf, findSnapshot, validTag } from './snapshots.ts';
+import { fillWithin, requirePair } from './pair-filling.ts';
+import { deadlines } from '../deadlines.ts';
+import type { ShadowCopies } from './shadow-port.ts';
+import { noSnapshot } from './port.ts';
+import { replacedAtMs } from '../../common/pure/backups/replaced-content.ts';
+
+export interface VolumeRestoreParts {
+  readonly copies: LocalCopies;
+  readonly files: BackupFiles;
+  readonly paths: PathFiles;
+  readonly shadows: ShadowCopies;
+  readonly clock: Clock;
+}
+
+/** Settles a swap that a crash has interrupted, before a task starts on the volume. */
+export function swapRepair(files: BackupFiles): CopyRepair {
+  return {
+    isNeeded: async (volume) => !isHostPath(volume.name) && (await files.isUnsettled(volume)),
+    run: (volume) => files.settle(volume),
+  };
+}
+
+/** The steps of a restore. Each can be repeated, and takes over from the job of an earlier leader. */
+export class VolumeRestore {
+  readonly #parts: VolumeRestoreParts;
+  /** When `removeLeftovers` first saw each staged tree, by operation. */
+  #stagedSince: ReadonlyMap<string, number> = new Map();
+
+  constructor(parts: VolumeRestoreParts) {
+    this.#parts = parts;
+  }
+
+  async stage(
+    repository: Repository,
+    job: RestoreVolumeJob,
+    outer: AbortSignal,
+  ): Promise<BackupSnapshot> {
+    const { copies, files } = this.#parts;
+    if (isHostPath(job.name)) return await this.#stagePath(repository, job, outer);
+    // An outdated request must not preempt anything.
+    await this.#target(job, outer);
+    const options = { activity: 'restoring', preempt: true };
+    return await copies.hold(job.name, options, outer, async ({ signal }) => {
+      const existing = await this.#target(job, signal);
+      if (existing !== undefined) await this.#checkReplaceable(existing, job, signal);
+      const foreign = await copies.foreignUser(job.name, signal);
+      if (foreign !== undefined) throw usedBy(job.name, foreign);
+      const staged = existing && (await files.staged(existing));
+      if (staged?.operationId === job.operationId)
+        return describeSnapshot(await readSnapshot(repository, staged.snapshotId, signal));
+      const snapshot = await readSnapshot(repository, job.snapshot, signal);
+      if (existing !== undefined) await files.discard(existing);
+      if (!job.asEmpty) await this.#checkFits(snapshot, signal);
+      const { sizeBytes } = describeSnapshot(snapshot);
+      using _ =
+        existing?.pairId === undefined
+          ? await copies.claim('the snapshot', sizeBytes, signal)
+          : undefined;
+      const volume = existing ?? (await this.#create(job, signal));
+      // A swap marks a stale copy as incoming, so the mark says nothing after an earlier attempt.
+      const replacesPartial =
+        job.recover && staged === undefined && volume.record?.state === CopyState.copyIncoming;
+      const restore = { operationId: job.operationId, snapshotId: snapshot.id, replacesPartial };
+      const wrote = copies.count(job.name, sizeBytes);
+      await files.stage(volume, restore, (target) =>
+        job.asEmpty
+          ? this.#fillEmpty(target, signal)
+          : fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
+              repository.restore(snapshot.id, target, inner, { wrote }),
+            ),
+      );
+      return describeSnapshot(snapshot);
+    });
+  }
+
+  /** Like `stage`, for a checkpoint or for the content that an earlier restore has replaced. */
+  async stageLocal(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
+    const { copies, files } = this.#parts;
+    const { name, operationId, replacedId, keepAs } = job;
+    await this.#target(job, outer);
+    await copies.hold(name, { activity: 'restoring', preempt: true }, outer, async ({ signal }) => {
+      const volume = await this.#target(job, signal);
+      if (volume && (await files.staged(volume))?.operationId === operationId) return;
+      if (isUndone(volume, job)) return;
+      const ids = volume?.replaced?.map(({ id }) => id) ?? [];
+      if (keepAs !== '' && (replacedAtMs(keepAs) === undefined || ids.includes(keepAs)))
+        throw refused(`volume ${name} cannot keep its content as ${keepAs}: try again`);
+      const foreign = await copies.foreignUser(name, signal);
+      if (foreign !== undefined) throw usedBy(name, foreign);
+      if (replacedId === '') return await this.#stageCheckpoint(volume, job, signal);
+      if (volume === undefined || !ids.includes(replacedId))
+        throw refused(
+          `the replaced content ${replacedId} of volume ${name} is no longer on the node: it was pruned or already brought back, and "shoal volume inspect" lists what is kept`,
+        );
+      await files.discard(volume);
+      await files.stageReplaced(volume, operationId, replacedId, keepAs);
+    });
+  }
+
+  async swap(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
+    const { copies, files } = this.#parts;
+    if (isHostPath(job.name)) return await this.#placePath(job, outer);
+    await this.#stagedTarget(job, outer);
+    await copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
+      const { volume, isSwapped } = await this.#stagedTarget(job, hold.signal);
+      if (!isSwapped) {
+        await hold.excludeContainers();
+        await this.#checkReplaceable(volume, job, hold.signal);
+        // A stale copy stays a source for `recover --from stale` until here.
+        if (job.recover) await this.#markIncoming(volume, job, hold.signal);
+        hold.signal.throwIfAborted();
+      }
+      try {
+        if (!isSwapped) await files.swap(volume);
+      } finally {
+        await files.settle(volume);
+      }
+    });
+  }
+
+  /** Leaves the directory of another operation alone. */
+  async discard(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
+    const { copies, files } = this.#parts;
+    const options = { activity: 'cleaning up after a restore', preempt: false };
+    await copies.hold(job.name, options, outer, async ({ signal }) => {
+      if (isHostPath(job.name)) return await this.#parts.paths.discard(job, signal);
+      const volume = await copies.host.find(job.name, signal);
+      if (volume === undefined) return;
+      const operationId = (await files.staged(volume))?.operationId ?? job.operationId;
+      if (operationId === job.operationId) await files.discard(volume);
+    });
+  }
+
+  /** Frees the space that interrupted restores and imports have left in use. A complete staged tree waits for its swap for `deadlines.stagedRestoreMs`. */
+  async removeLeftovers(signal: AbortSignal): Promise<void> {
+    const { copies, files, clock } = this.#parts;
+    const options = { activity: 'cleaning up after a restore', preempt: false };
+    const since = new Map<string, number>();
+    const isAbandoned = async (volume: HostVolume): Promise<boolean> => {
+      const staged = await files.staged(volume);
+      if (staged?.isSwapped !== false) return false;
+      const sinceMs = this.#stagedSince.get(staged.operationId) ?? clock.nowMs();
+      since.set(staged.operationId, sinceMs);
+      return clock.nowMs() - sinceMs >= deadlines.stagedRestoreMs;
+    };
+    for (const volume of await copies.host.list(signal)) {
+      if (isHostPath(volume.name) || volume.isHidden === true) continue;
+      if (!(await isAbandoned(volume)) && !(await files.hasLeftovers(volume))) continue;
+      await copies.hold(volume.name, options, signal, async () => {
+        const stays = (await files.staged(volume)) !== undefined && !(await isAbandoned(volume));
+        await (stays ? files.settle(volume) : files.discard(volume));
+      });
+    }
+    this.#stagedSince = since;
+  }
+
+  async #stageCheckpoint(
+    existing: HostVolume | undefined,
+    job: RestoreVolumeJob,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { copies, files, shadows } = this.#parts;
+    const [{ sizeBytes }, source] = [
+      job,
+      { id: job.checkpointId, name: job.sourceName || job.name },
+    ];
+    const volume = existing ?? (await this.#create(job, signal));
+    await this.#checkReplaceable(volume, job, signal);
+    await files.discard(volume);
+    using _ =
+      volume.pairId === undefined
+        ? await copies.claim('the restored copy', sizeBytes, signal)
+        : undefined;
+    await files.stage(volume, { ...job, snapshotId: noSnapshot }, (target) =>
+      fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
+        shadows.copyKept(source, target, inner, copies.count(job.name, sizeBytes)),
+      ),
+    );
+  }
+
+  #stagePath(
+    repository: Repository,
+    job: RestoreVolumeJob,
+    outer: AbortSignal,
+  ): Promise<BackupSnapshot> {
+    const { copies, paths } = this.#parts;
+    return copies.hold(
+      job.name,
+      { activity: 'restoring', preempt: true },
+      outer,
+      async ({ signal }) => {
+        const stored = await readSnapshot(repository, job.snapshot, signal);
+        if (!job.asEmpty) await this.#checkFits(stored, signal);
+        const snapshot = describeSnapshot(stored);
+        const wrote = copies.count(job.name, snapshot.sizeBytes);
+        const fill = (target: string): Promise<void> =>
+          job.asEmpty
+            ? this.#fillEmpty(target, signal)
+            : repository.restore(snapshot.id, target, signal, { wrote });
+        await paths.stage(job, snapshot.sizeBytes, fill, signal);
+        return snapshot;
+      },
+    );
+  }
+
+  #placePath(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
+    const { copies, paths } = this.#parts;
+    return copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
+      await hold.excludeContainers();
+      await paths.place(job, hold.signal);
+    });
+  }
+
+  /** Returns the node's copy, if it has one. Throws for a host path and for an outdated request. */
+  async #target(job: RestoreVolumeJob, signal: AbortSignal): Promise<HostVolume | undefined> {
+    const { name, lineage, generation } = job;
+    if (isHostPath(name))
+      throw lastingRefusal(
+        `Shoal never overwrites a host path, so ${name} has no replaced content`,
+      );
+    const volume = await this.#parts.copies.host.find(name, signal);
+    requirePair(volume, job);
+    if (volume?.record === undefined) return volume;
+    const isRelated = volume.record.lineage === lineage;
+    if (isRelated && volume.record.generation > generation)
+      throw refused(`the copy of volume ${name} on the node is newer than this restore`);
+    if (job.recover) return volume;
+    if (!isRelated) throw refused(`the copy of volume ${name} on the node is not the home`);
+    isLiveAt(volume, job);
+    return volume;
+  }
+
+  async #stagedTarget(
+    job: RestoreVolumeJob,
+    signal: AbortSignal,
+  ): Promise<{ readonly volume: HostVolume; readonly isSwapped: boolean }> {
+    const volume = await this.#target(job, signal);
+    if (volume && isUndone(volume, job)) return { volume, isSwapped: true };
+    const staged = volume && (await this.#parts.files.staged(volume));
+    if (volume === undefined || staged?.operationId !== job.operationId)
+      throw refused(`the restored files of volume ${job.name} are no longer on the node`);
+    return { volume, isSwapped: staged.isSwapped };
+  }
+
+  /** On a node that is not the home, only an empty, a partial or a stale copy may be replaced. */
+  async #checkReplaceable(
+    volume: HostVolume,
+    job: RestoreVolumeJob,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { copies, files } = this.#parts;
+    await files.settle(volume);
+    if (job.onlyEmpty) await requireEmpty(copies, job.name, signal);
+    if (!job.recover) return;
+    const record = volume.record?.lineage === job.lineage ? volume.record : undefined;
+    if (record?.state === CopyState.copyIncoming) return;
+    if (record?.state === CopyState.copySealed) {
+      const { fingerprint } = await copies.host.measure(volume, signal);
+      if (fingerprint === record.sealedFingerprint) return;
+    }
+    // `settle` may have brought the content back.
+    if ((await copies.host.find(job.name, signal))?.isEmpty === true) return;
+    throw lastingRefusal(
+      `the node has a diverged copy of volume ${job.name}, which may hold newer data: keep it with shoal volume adopt, or remove it with shoal volume rm --node`,
+    );
+  }
+
+  async #fillEmpty(target: string, signal: AbortSignal): Promise<void> {
+    const { copies, files } = this.#parts;
+    await files.fillEmpty(target, await copies.remappedRoot(signal));
+  }
+
+  async #checkFits(snapshot: StoredSnapshot, signal: AbortSignal): Promise<void> {
+    const { id, fileName } = describeSnapshot(snapshot);
+    const short = id.slice(0, 8);
+    if (fileName !== '')
+      throw refused(
+        `snapshot ${short} holds the output of a backup command, not the volume's files: get it with restic dump ${short} ${fileName}, and load it into the service`,
+      );
+    const { idMapping } = await this.#parts.copies.host.storage(signal);
+    if (factOf(snapshot, 'ids') !== asTagValue(idMapping))
+      throw lastingRefusal(
+        `snapshot ${short} comes from an engine with another userns-remap setting, so its files would have the wrong owners: load it with "shoal volume export --snapshot" and "shoal volume import"`,
+      );
+  }
+
+  async #create(job: RestoreVolumeJob, signal: AbortSignal): Promise<HostVolume> {
+    const labels = Object.fromEntries(job.labels);
+    const volume = await this.#parts.copies.host.create(job.name, labels, signal);
+    if (job.recover && volume.isEmpty) await this.#markIncoming(volume, job, signal);
+    return volume;
+  }
+
+  #markIncoming(volume: HostVolume, job: RestoreVolumeJob, signal: AbortSignal): Promise<void> {
+    const { lineage, generation } = job;
+    const record = { lineage, generation, state: CopyState.copyIncoming, sealedFingerprint: '' };
+    return this.#parts.copies.host.writeRecord(volume, record, signal);
+  }
+}
+
+/** @throws ShoalError `conflict` if the node's copy has data, which an import without the flag must not replace */
+export async function requireEmpty(
+  copies: LocalCopies,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  if ((await copies.host.find(name, signal))?.isEmpty === false)
+    throw new ShoalError(
+      'conflict',
+      `volume ${name} already has data: "shoal volume import --overwrite" replaces it`,
+    );
+}
+
+/** Each start of restic takes half a second, so the full id that a manager sends is not looked up in a listing. */
+async function readSnapshot(
+  repository: Repository,
+  wanted: string,
+  signal: AbortSignal,
+): Promise<StoredSnapshot> {
+  const found = /^[\da-f]{64}$/.test(wanted)
+    ? await repository.snapshot?.(wanted, signal)
+    : undefined;
+  return found?.tags.includes(validTag) ? found : await findSnapshot(repository, wanted, signal);
+}
+
+/** True if an earlier attempt of a stack's undo has swapped this volume. */
+function isUndone(
+  volume: HostVolume | undefined,
+  { replacedId, keepAs }: RestoreVolumeJob,
+): boolean {
+  const ids = volume?.replaced?.map(({ id }) => id) ?? [];
+  return replacedId !== '' && ids.includes(keepAs) && !ids.includes(replacedId);
+}
