@@ -29,7 +29,7 @@ import { addServiceVerbs } from './commands/service/options.ts';
 import { addCompletionVerb, addSwarmVerbs } from './commands/swarm/options.ts';
 import { addTaskVerbs } from './commands/task/options.ts';
 import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
-import { addVolumeVerbs } from './commands/volume/options.ts';
+import { addVolumeVerbs } from './commands/volumes/options.ts';
 import { addDashboardVerb } from './commands/dashboard/options.ts';
 import { addEnvVerbs } from './commands/env/options.ts';
 

@@ -3,7 +3,7 @@ import * as fs from 'node:fs/promises';
 
 import type { ResolverFiles } from '../ports/resolver-files.ts';
 import { ShoalError, unlessThrown } from '../pure/errors.ts';
-import type { RemappedRoot } from '../pure/id-mapping.ts';
+import type { RemappedRoot } from '../pure/volumes/id-mapping.ts';
 import { noDnsSettings, overrideDns, parseResolvConf } from '../pure/resolv-conf.ts';
 import type { DnsSettings } from '../pure/resolv-conf.ts';
 import { replaceFile } from '../run/replace-file.ts';

@@ -1,4 +1,4 @@
-import { hostIdOf, type RemappedRoot } from '../pure/id-mapping.ts';
+import { hostIdOf, type RemappedRoot } from '../pure/volumes/id-mapping.ts';
 import { readSubordinateIds } from './subordinate-ids.ts';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';

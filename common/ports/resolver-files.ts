@@ -1,4 +1,4 @@
-import type { RemappedRoot } from '../pure/id-mapping.ts';
+import type { RemappedRoot } from '../pure/volumes/id-mapping.ts';
 import type { DnsSettings } from '../pure/resolv-conf.ts';
 
 /** The resolv.conf of each task on an overlay network. Failures are `ShoalError`s `storageFailed`. */

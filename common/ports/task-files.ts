@@ -1,4 +1,4 @@
-import type { RemappedRoot } from '../pure/id-mapping.ts';
+import type { RemappedRoot } from '../pure/volumes/id-mapping.ts';
 
 /** A secret or a config as one container sees it. */
 export interface TaskFile {

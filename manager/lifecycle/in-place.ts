@@ -10,13 +10,13 @@ import { tieOf } from './tie.ts';
 import { ComposeLabel } from '../../common/pure/labels.ts';
 import { hasBehaviour } from '../specs/behaviours.ts';
 import { deployedStack } from '../specs/deployed.ts';
-import { isKeptByGroup } from '../volumes/rules/group-node.ts';
+import { isKeptByGroup } from '../volumes/rules/groups/group-node.ts';
 import { isDown } from '../store/node-status.ts';
 import { wasStopped } from '../specs/stopped.ts';
 import { isStopped } from '../store/replicas.ts';
 import { isStoppedForReboot } from '../specs/exits.ts';
 import { isSameVersion } from '../specs/same-container.ts';
-import { oneOffBeforeResume } from '../volumes/rules/one-offs.ts';
+import { oneOffBeforeResume } from '../volumes/rules/databases/one-offs.ts';
 
 /** True for a task of `shoal deploy` whose node starts the same container again when it ends. */
 export function restartsInPlace(view: StoreView, task: TaskRow): boolean {

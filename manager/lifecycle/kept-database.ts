@@ -7,7 +7,10 @@ import { deployedStack } from '../specs/deployed.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isLive, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { containerDatabases, type ContainerDatabase } from '../volumes/rules/seen-databases.ts';
+import {
+  containerDatabases,
+  type ContainerDatabase,
+} from '../volumes/rules/databases/seen-databases.ts';
 
 /** True once an admin has accepted the risk, and for a preview, whose data expires anyway. */
 export function mayLoseContainers(view: StoreView, { id, current: { spec } }: ServiceRow): boolean {

@@ -14,7 +14,7 @@ import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { isGrouped } from '../volumes/rules/groups.ts';
+import { isGrouped } from '../volumes/rules/groups/groups.ts';
 import { isExclusive } from '../volumes/rules/mounts.ts';
 import { hasImageVolumes } from '../volumes/rules/slots.ts';
 import { isLeftBehind } from '../standby/rules/fenced.ts';

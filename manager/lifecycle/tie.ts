@@ -1,5 +1,5 @@
 // What ties a task to its node. Every decision about a task's data starts from `tieOf`.
-import { showsHost } from '../../common/pure/volume-options.ts';
+import { showsHost } from '../../common/pure/volumes/volume-options.ts';
 import { MountType, type Mount } from '../../proto/gen/specs.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isPlaced } from '../store/task-state.ts';

@@ -25,7 +25,7 @@ import { isLive, isPlaced, taskError } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { activeOperation } from '../volumes/rules/changes.ts';
 import { homeNode } from '../volumes/rules/copies.ts';
-import { isDatabaseServer } from '../volumes/rules/one-offs.ts';
+import { isDatabaseServer } from '../volumes/rules/databases/one-offs.ts';
 import { slotsUsing, volumeRow, volumesOfService, tasksMounting } from '../volumes/rules/users.ts';
 import type { Activity } from './activity.ts';
 

@@ -1,5 +1,5 @@
 // The record of a stack's data: which service has or had which data at which path. The volume's row says where that data is.
-import { containerPathOf } from '../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../common/pure/volumes/image-volumes.ts';
 import { labelWord, VerbLabel, VolumeLabel } from '../../common/pure/labels.ts';
 import {
   encodeDataMount,
@@ -14,7 +14,7 @@ import { stackKey, type StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { copiesOf } from '../volumes/rules/copies.ts';
 import { mainSlotOf, mountPointsOf } from '../volumes/rules/mounts.ts';
-import { isAtOrBelow, seenDatabases } from '../volumes/rules/seen-databases.ts';
+import { isAtOrBelow, seenDatabases } from '../volumes/rules/databases/seen-databases.ts';
 import { imageVolumesOf } from '../volumes/rules/slots.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { givenToStack } from './given-variables.ts';
@@ -27,9 +27,9 @@ import {
   servicesOfStack,
 } from '../specs/stack.ts';
 import { pinnedImage } from '../images/rules/image-pin.ts';
-import { pgdataIn } from '../../common/pure/databases.ts';
+import { pgdataIn } from '../../common/pure/volumes/databases.ts';
 import { compareText } from '../../common/pure/text.ts';
-import { versionOfTag, stepBetween } from '../../common/pure/database-versions.ts';
+import { versionOfTag, stepBetween } from '../../common/pure/volumes/database-versions.ts';
 
 export function mountsOf(spec: ServiceSpec | undefined): readonly Mount[] {
   return spec?.task?.container?.mounts ?? [];

@@ -1,11 +1,11 @@
 // Finds the specs that give a database's existing data another image.
-import { stepBetween } from '../../common/pure/database-versions.ts';
+import { stepBetween } from '../../common/pure/volumes/database-versions.ts';
 import {
   databaseAtPath,
   pgdataIn,
   serverOfImage,
   usualDirectory,
-} from '../../common/pure/databases.ts';
+} from '../../common/pure/volumes/databases.ts';
 import {
   Table,
   type DataMount,
@@ -18,7 +18,7 @@ import { pinnedImage } from '../images/rules/image-pin.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { StoreView } from '../store/view.ts';
 import { copiesOf } from '../volumes/rules/copies.ts';
-import { isAtOrBelow } from '../volumes/rules/seen-databases.ts';
+import { isAtOrBelow } from '../volumes/rules/databases/seen-databases.ts';
 import { dataOfSpec, entriesFor, isStored, versionOf } from './data-record.ts';
 
 /** The data that a database server's new spec takes over. */

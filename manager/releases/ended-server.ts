@@ -1,4 +1,4 @@
-import { serverOfImage } from '../../common/pure/databases.ts';
+import { serverOfImage } from '../../common/pure/volumes/databases.ts';
 import { runtimeDependencies } from '../specs/compose-dependencies.ts';
 import { hasHealthCheck, mustStayUp } from '../specs/serving.ts';
 import { servicesOfStack, stackOf } from '../specs/stack.ts';

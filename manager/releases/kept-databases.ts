@@ -1,5 +1,5 @@
 // A rollback leaves a database on its new version once that may have changed the data.
-import { isPostgresMajor, reindexAdvice } from '../../common/pure/database-versions.ts';
+import { isPostgresMajor, reindexAdvice } from '../../common/pure/volumes/database-versions.ts';
 import { StepState, TaskState, type Release } from '../../proto/gen/objects.ts';
 import { hasMetClients } from '../specs/data-hold.ts';
 import { imageOf } from '../images/rules/image-fetch.ts';
@@ -22,7 +22,7 @@ import {
   type DatabaseData,
   type KnownImages,
 } from './database-changes.ts';
-import { serverOfImage } from '../../common/pure/databases.ts';
+import { serverOfImage } from '../../common/pure/volumes/databases.ts';
 
 /** A service that a rollback leaves as it is. */
 export interface KeptService {

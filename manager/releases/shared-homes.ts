@@ -10,7 +10,7 @@ import type { StoreView } from '../store/view.ts';
 import { reasonWith } from '../reports/timeline/reasons.ts';
 import { isMember, partsOf, serviceOfPart } from '../specs/stack.ts';
 import { trySchedule } from './trial.ts';
-import { groupNodeOf } from '../volumes/rules/group-node.ts';
+import { groupNodeOf } from '../volumes/rules/groups/group-node.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { sizesIn } from '../standby/rules/wanted.ts';
 

@@ -29,7 +29,7 @@ import type { StoreView } from '../store/view.ts';
 import { homesAround, writingNodes } from './host-paths.ts';
 import { nodesForPaths, nodesWithData, splitText, type PathSurvey } from './path-survey.ts';
 import { withDemand } from '../scheduler/fit-together.ts';
-import { optOutText } from '../volumes/rules/group-splits.ts';
+import { optOutText } from '../volumes/rules/groups/group-splits.ts';
 import { sizesIn } from '../standby/rules/wanted.ts';
 import { whyNoCopy } from '../standby/rules/room.ts';
 import { describeImpairment, isStalled } from '../lifecycle/node-health.ts';

@@ -1,4 +1,4 @@
-import { serverOfImage } from '../../common/pure/databases.ts';
+import { serverOfImage } from '../../common/pure/volumes/databases.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { portText, unnamedOpenPorts } from './port-addresses.ts';
 

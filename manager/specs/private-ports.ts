@@ -1,5 +1,5 @@
 // A private port leads to a database or around a route's guards. A deploy closes it, and no rollback reopens it.
-import { databaseOnPort, serverOfImage, serverPorts } from '../../common/pure/databases.ts';
+import { databaseOnPort, serverOfImage, serverPorts } from '../../common/pure/volumes/databases.ts';
 import { clusterOnly, everyAddress } from '../../common/pure/port-addresses.ts';
 import { restrictsAccess, routesOf } from '../../common/pure/service-routes.ts';
 import { PortProtocol, type PortConfig, type ServiceSpec } from '../../proto/gen/specs.ts';

@@ -1,5 +1,5 @@
 import { shellQuote } from '../../common/pure/shell-quote.ts';
-import { showsHost } from '../../common/pure/volume-options.ts';
+import { showsHost } from '../../common/pure/volumes/volume-options.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../proto/gen/specs.ts';
 
 /** Why a rehearsal does not start the service, and the way out. Undefined unless it writes to a volume outside its node. */

@@ -3,7 +3,7 @@ import type { Log } from '../../common/ports/log.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId, type NodeId, type SetId } from '../../common/pure/ids.ts';
-import { isAnonymousName } from '../../common/pure/image-volumes.ts';
+import { isAnonymousName } from '../../common/pure/volumes/image-volumes.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';

@@ -1,5 +1,5 @@
 // What backups need from the host. Every method throws `ShoalError`s with a message for users that holds no secret.
-import type { RemappedRoot } from '../../common/pure/id-mapping.ts';
+import type { RemappedRoot } from '../../common/pure/volumes/id-mapping.ts';
 import type { Reclaimer } from '../../common/ports/disk-room.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
 import type { ResticRepository, SnapshotEntry, SnapshotPathJob } from '../../proto/gen/backups.ts';

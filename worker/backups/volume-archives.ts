@@ -1,7 +1,7 @@
 import type { ByteStream } from '../../common/ports/streams.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
 import { isShoalError, lastingRefusal, refused, ShoalError } from '../../common/pure/errors.ts';
-import { rootOfMapping } from '../../common/pure/id-mapping.ts';
+import { rootOfMapping } from '../../common/pure/volumes/id-mapping.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { piecesOf } from '../../proto/streams/join.ts';
 import { MoveChannel } from '../../proto/streams/move-channel.ts';

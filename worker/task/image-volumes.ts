@@ -1,5 +1,5 @@
 // The volumes that a task's image declares and its service does not mount.
-import { containerPathOf, isAnonymousName } from '../../common/pure/image-volumes.ts';
+import { containerPathOf, isAnonymousName } from '../../common/pure/volumes/image-volumes.ts';
 import {
   newFoundIdentity,
   type Assignment,

@@ -17,8 +17,8 @@ import {
   type TaskStatus,
 } from '../../proto/gen/objects.ts';
 import { MountType, RestartCondition } from '../../proto/gen/specs.ts';
-import { containerPathOf } from '../../common/pure/image-volumes.ts';
-import { holdsNoData } from '../../common/pure/system-paths.ts';
+import { containerPathOf } from '../../common/pure/volumes/image-volumes.ts';
+import { holdsNoData } from '../../common/pure/volumes/system-paths.ts';
 
 /** One end of a container, or a restart that the engine has refused. */
 export interface Exit {

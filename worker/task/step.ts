@@ -1,4 +1,4 @@
-import { startedMessage } from '../../common/pure/image-volumes.ts';
+import { startedMessage } from '../../common/pure/volumes/image-volumes.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
 import { isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 

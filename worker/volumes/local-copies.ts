@@ -1,4 +1,4 @@
-import { rootOfMapping, type RemappedRoot } from '../../common/pure/id-mapping.ts';
+import { rootOfMapping, type RemappedRoot } from '../../common/pure/volumes/id-mapping.ts';
 import type { DiskRoom } from '../../common/ports/disk-room.ts';
 import type {
   HostVolume,
@@ -12,7 +12,7 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import { CopyState, type CopyRecord } from '../../proto/gen/objects.ts';
 import { newCopyActivity, type CopyActivity } from '../../proto/gen/volumes.ts';
 import { foreignUsers, isTaskOf, mounts } from './users.ts';
-import { lacksData } from '../../common/pure/vanished-data.ts';
+import { lacksData } from '../../common/pure/volumes/vanished-data.ts';
 
 export interface LocalCopiesParts {
   readonly nodeId: string;

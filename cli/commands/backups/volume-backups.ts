@@ -7,7 +7,7 @@ import { catchUpState } from './cluster-backup.ts';
 import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute, routeRequest } from '../shoal-api.ts';
-import { getVolume } from '../volume/volumes.ts';
+import { getVolume } from '../volumes/volumes.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { renderList } from '../../render/format.ts';
 import type { ExportQuery } from '../../../proto/http/volume-archives.ts';

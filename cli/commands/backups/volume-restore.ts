@@ -4,10 +4,10 @@ import type { UndoResponse } from '../../../proto/http/volume-restores.ts';
 import type { ClusterVolume, ReplacedContentInfo } from '../../../proto/http/volumes.ts';
 import { printable } from '../../render/text.ts';
 import { shortSnapshot, timeWithAge } from './render/volume-backups.ts';
-import { agoText, replacedSize, undoHint } from '../volume/render/volumes.ts';
+import { agoText, replacedSize, undoHint } from '../volumes/render/volumes.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
-import { followVolumeOperation } from '../volume/follow-volume.ts';
+import { followVolumeOperation } from '../volumes/follow-volume.ts';
 import { callRoute } from '../shoal-api.ts';
 
 export interface RestoreFlags {

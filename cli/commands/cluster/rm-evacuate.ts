@@ -9,7 +9,7 @@ import { changeNode } from '../node/update.ts';
 import { isOutage } from '../outage.ts';
 import { getNode, listServices } from '../resources.ts';
 import { callRoute, routeRequest } from '../shoal-api.ts';
-import { getVolume } from '../volume/volumes.ts';
+import { getVolume } from '../volumes/volumes.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { blockedLine, blockedVolumes, type RemovalPlan } from './rm-plan.ts';
 import type { RollNode } from './roll-nodes.ts';

@@ -56,7 +56,7 @@ export function addRunVerb(compose: Command, run: RunBody): void {
     .action(async (service: string, words: string[], flags: RunFlags) => {
       const { runOneOff } = await import('./run.ts');
       const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
-      const { archiveHost } = await import('../volume/platform/archive-host.ts');
+      const { archiveHost } = await import('../volumes/platform/archive-host.ts');
       const { dockerHost } = await import('../../platform/docker-host.ts');
       const ports = { disk, archives: archiveHost, docker: dockerHost() };
       const args = { ...ports, options: compose.opts(), service, flags };

@@ -1,5 +1,5 @@
 // `shoal compose run`: starts the missing dependencies, and creates the one-off.
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { disposableLabel } from '../../../common/pure/labels.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { OneOffCreated } from '../../../proto/http/one-offs.ts';

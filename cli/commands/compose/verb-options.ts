@@ -107,7 +107,7 @@ function addUpAndDown(compose: Command, runner: Runner): void {
     .addOption(always('--no-color', 'Shoal adds no colours'))
     .action(async (services: string[], flags: UpFlags) => {
       const { runComposeUp } = await import('./up.ts');
-      const { archiveHost: archives } = await import('../volume/platform/archive-host.ts');
+      const { archiveHost: archives } = await import('../volumes/platform/archive-host.ts');
       const { dockerHost } = await import('../../platform/docker-host.ts');
       await runner.change(runComposeUp, { services, flags, archives, docker: dockerHost() });
     });
@@ -231,7 +231,7 @@ function addContainerVerbs(compose: Command, runner: Runner): void {
     .action(async (source: string, target: string, flags: { index?: string }) => {
       const { copyHost: files } = await import('./platform/copy-host.ts');
       const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
-      const { archiveHost: archives } = await import('../volume/platform/archive-host.ts');
+      const { archiveHost: archives } = await import('../volumes/platform/archive-host.ts');
       const { dockerHost } = await import('../../platform/docker-host.ts');
       await runner.read((await import('./containers.ts')).runComposeCp, {
         disk,

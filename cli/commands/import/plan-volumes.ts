@@ -2,7 +2,7 @@
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { VolumeLabel } from '../../../common/pure/labels.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
-import { showsHost } from '../../../common/pure/volume-options.ts';
+import { showsHost } from '../../../common/pure/volumes/volume-options.ts';
 import type { Service, Task } from '../../../proto/http/docker-objects.ts';
 import type { Mount } from '../../../proto/http/docker-specs.ts';
 import { hostnameOf, isJob, isRunning, mayRun } from './cluster.ts';

@@ -1,10 +1,10 @@
 import type { DrainedVolume } from '../../../proto/http/volumes.ts';
 import { drainedVolumeLine } from './render/moves.ts';
 import type { CommandContext } from '../context.ts';
-import { OperationLines, printNotes } from '../volume/follow-volume.ts';
+import { OperationLines, printNotes } from '../volumes/follow-volume.ts';
 import { isNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
-import { getVolume } from '../volume/volumes.ts';
+import { getVolume } from '../volumes/volumes.ts';
 
 /** Follows the volumes of a node that is being drained. */
 export class DrainVolumes {

@@ -6,7 +6,7 @@ import type { ComposeHost } from '../../compose/load/sources.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { renderPlan } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
-import type { ArchiveHost } from '../volume/archives/port.ts';
+import type { ArchiveHost } from '../volumes/archives/port.ts';
 import type { DockerHost } from '../images/build/host.ts';
 import { getStack } from '../compose/find-stack.ts';
 import { loadProject } from '../compose/project.ts';

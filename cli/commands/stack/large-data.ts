@@ -3,10 +3,10 @@ import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { ProjectPath } from '../../compose/paths/project-paths.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { printable } from '../../render/text.ts';
-import { checkImport, importVolume, type CheckedImport } from '../volume/archives/import.ts';
-import type { ArchiveHost } from '../volume/archives/port.ts';
+import { checkImport, importVolume, type CheckedImport } from '../volumes/archives/import.ts';
+import type { ArchiveHost } from '../volumes/archives/port.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';
-import { followVolumeOperation } from '../volume/follow-volume.ts';
+import { followVolumeOperation } from '../volumes/follow-volume.ts';
 
 /**
  * Checks each import and says where it goes. It reads no file, and changes nothing.

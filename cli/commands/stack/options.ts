@@ -52,7 +52,7 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
       .action(async (stack: string | undefined, flags: DeployFlags) => {
         const { runDeploy } = await import('./deploy.ts');
         const { projectDisk: disk } = await import('./platform/project-disk.ts');
-        const { archiveHost: archives } = await import('../volume/platform/archive-host.ts');
+        const { archiveHost: archives } = await import('../volumes/platform/archive-host.ts');
         const { dockerHost } = await import('../../platform/docker-host.ts');
         const args = { stack, flags, disk, archives, docker: dockerHost() };
         const options = { ...flags, projectName: flags.projectName ?? stack };

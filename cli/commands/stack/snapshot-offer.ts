@@ -13,7 +13,7 @@ import { CliError, type CommandContext } from '../context.ts';
 import { unlessNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { followRestore } from '../backups/volume-restore.ts';
-import { getVolume } from '../volume/volumes.ts';
+import { getVolume } from '../volumes/volumes.ts';
 import { findSnapshots } from './find-snapshots.ts';
 import type { ReleaseFlags } from './plan.ts';
 import { pathQuestions } from './project.ts';

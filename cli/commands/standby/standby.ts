@@ -11,9 +11,9 @@ import { confirm } from '../confirm.ts';
 import { CliError, usageError, type CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, waitFor, type Observation } from '../waiter.ts';
-import { followVolumeOperation } from '../volume/follow-volume.ts';
+import { followVolumeOperation } from '../volumes/follow-volume.ts';
 import { standbyLine } from './render/standby-plans.ts';
-import { getVolume } from '../volume/volumes.ts';
+import { getVolume } from '../volumes/volumes.ts';
 import { deadlines } from '../../deadlines.ts';
 
 export interface StandbyFlags {

@@ -3,7 +3,7 @@ import {
   databaseSearch,
   isSqliteHeader,
   mayBeSqlite,
-} from '../../../common/pure/databases.ts';
+} from '../../../common/pure/volumes/databases.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { ProjectDisk } from './disk.ts';
 

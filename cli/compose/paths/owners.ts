@@ -1,5 +1,5 @@
 // Which owners a project's files have on the cluster.
-import { defaultOwnership, formatOwnership } from '../../../common/pure/mount-owners.ts';
+import { defaultOwnership, formatOwnership } from '../../../common/pure/volumes/mount-owners.ts';
 import { isFinderFile } from '../../../common/pure/finder-files.ts';
 import type { ProjectDisk } from './disk.ts';
 import { usableStatus } from './mac-owners.ts';

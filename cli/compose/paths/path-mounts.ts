@@ -1,6 +1,6 @@
 // The mounts and labels that stand for a project's paths in a service's spec.
 import { filesLabel, ownersLabel } from '../../../common/pure/labels.ts';
-import { formatMountOwner, rootTarget } from '../../../common/pure/mount-owners.ts';
+import { formatMountOwner, rootTarget } from '../../../common/pure/volumes/mount-owners.ts';
 import { formatTreeReference } from '../../../common/pure/tree-mounts.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ComposeModel } from '../model.ts';

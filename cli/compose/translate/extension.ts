@@ -1,5 +1,5 @@
 import { nearWord } from '../../../common/pure/edit-distance.ts';
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { labelOfKey } from '../../../common/pure/label-keys.ts';
 import {
   disposableLabel,

@@ -11,8 +11,8 @@ import type { ComposeMount } from '../model.ts';
 import type { Place } from './findings.ts';
 import { anonymousVolumeName, literal } from './names.ts';
 import type { ServiceScope } from './scope.ts';
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
-import { holdsNoData } from '../../../common/pure/system-paths.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
+import { holdsNoData } from '../../../common/pure/volumes/system-paths.ts';
 
 export interface Mounts {
   readonly mounts: readonly JsonRecord[];

@@ -1,6 +1,6 @@
-import { volumeNameAt } from '../../../common/pure/image-volumes.ts';
+import { volumeNameAt } from '../../../common/pure/volumes/image-volumes.ts';
 import { nameChecksum } from '../../../common/pure/name-checksum.ts';
-import { pathVolumeStem } from '../../../common/pure/path-volumes.ts';
+import { pathVolumeStem } from '../../../common/pure/volumes/path-volumes.ts';
 
 const maxNameLength = 63;
 

@@ -19,8 +19,8 @@ import { imageIdentitySinceMinor } from '../../pure/images/image-reference.ts';
 import { isOlder } from '../../pure/engine-versions.ts';
 import { listOf, mapOf, member, numberOf, textMapOf, textOf, textsOf } from './parse.ts';
 import { isHiddenFromTraefik, proxiesAskedFor } from '../../pure/proxy-marks.ts';
-import { majorVersionIn } from '../../pure/database-versions.ts';
-import { pgdataIn } from '../../pure/databases.ts';
+import { majorVersionIn } from '../../pure/volumes/database-versions.ts';
+import { pgdataIn } from '../../pure/volumes/databases.ts';
 
 /**
  * The functions in this file convert engine responses into the `EngineApi` types. They accept any

@@ -1,4 +1,4 @@
-import { majorVersionIn } from '../../pure/database-versions.ts';
+import { majorVersionIn } from '../../pure/volumes/database-versions.ts';
 import type {
   EngineImages,
   ExportedImage,

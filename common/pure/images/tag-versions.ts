@@ -1,5 +1,10 @@
 // Reads the version in an image's tag, and finds newer tags of the same form.
-import { skippedSeries, stepBetween, tagFixesMajor, versionOfTag } from '../database-versions.ts';
+import {
+  skippedSeries,
+  stepBetween,
+  tagFixesMajor,
+  versionOfTag,
+} from '../volumes/database-versions.ts';
 import { splitImageReference } from './image-reference.ts';
 
 interface TagVersion {

@@ -8,7 +8,7 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { mayUseTree, ownsVolume } from '../../releases/owners.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { nodesAsked, nodesWithImage, type Nodes } from '../../controlapi/stacks/local-images.ts';
-import { askNodes } from '../../controlapi/volumes/survey.ts';
+import { askNodes } from '../../volumes/api/survey.ts';
 import { addressRefusals } from './addresses.ts';
 import { foreignImage, imageRefusals, needsRegistry } from './images.ts';
 import { identityRefusals } from './names.ts';

@@ -1,5 +1,5 @@
 // What a node needs to know about tasks that share a namespace or volumes.
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec, Share } from '../../../proto/gen/specs.ts';

@@ -1,5 +1,5 @@
 // Sends a slot's host name and image volumes to its task's node, and records what the node finds.
-import { isAnonymousName, volumeNameAt } from '../../../common/pure/image-volumes.ts';
+import { isAnonymousName, volumeNameAt } from '../../../common/pure/volumes/image-volumes.ts';
 import { equalBytes } from '../../../common/pure/bytes.ts';
 import { disposableLabel } from '../../../common/pure/labels.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';

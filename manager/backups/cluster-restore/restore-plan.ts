@@ -1,8 +1,8 @@
 // What `shoal restore --from` shows before it changes anything.
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { belongsToSystem } from '../../../common/pure/system-paths.ts';
-import { showsHost } from '../../../common/pure/volume-options.ts';
+import { belongsToSystem } from '../../../common/pure/volumes/system-paths.ts';
+import { showsHost } from '../../../common/pure/volumes/volume-options.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { Table } from '../../../proto/gen/objects.ts';

@@ -36,7 +36,7 @@ import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { Write } from '../../leader/leader-writer.ts';
 import { chooseSuccessors, inheritedSpec } from './successors.ts';
-import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
+import { tiedVolumes } from '../../volumes/rules/groups/group-volumes.ts';
 import { setPlainHome } from '../../standby/rules/lost.ts';
 import { deadlines } from '../../deadlines.ts';
 

@@ -1,7 +1,7 @@
 // Which volumes the repository's default schedule covers, and when data gets its first backup.
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { BackupLabel } from '../../../common/pure/labels.ts';
-import { belongsToSystem } from '../../../common/pure/system-paths.ts';
+import { belongsToSystem } from '../../../common/pure/volumes/system-paths.ts';
 import {
   Table,
   VolumeOperationState,

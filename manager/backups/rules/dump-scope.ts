@@ -1,6 +1,10 @@
 // Which volumes the output of a backup command stands for. In doubt, a volume keeps the backup of its files.
-import { databaseAtPath, databaseOfDump, databaseOfImage } from '../../../common/pure/databases.ts';
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import {
+  databaseAtPath,
+  databaseOfDump,
+  databaseOfImage,
+} from '../../../common/pure/volumes/databases.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -12,7 +12,7 @@ import { describeVolume } from '../../volumes/rules/policy.ts';
 import { successorOf } from './unrestored.ts';
 import { slotsBoundTo, volumeRow, type SlotUses } from '../../volumes/rules/users.ts';
 import { errorWithOutput } from './command-output.ts';
-import { postgresLoad, strictLoad } from '../../../common/pure/databases.ts';
+import { postgresLoad, strictLoad } from '../../../common/pure/volumes/databases.ts';
 import { backupMethod } from './backup-method.ts';
 
 export const loadAttemptsMax = 3;

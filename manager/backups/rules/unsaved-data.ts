@@ -1,6 +1,6 @@
 // Databases whose latest writes are only in memory, where a copy of their files misses them.
-import { unsavedAdvice } from '../../../common/pure/data-advice.ts';
-import { databaseOfImage, needsNoSave } from '../../../common/pure/databases.ts';
+import { unsavedAdvice } from '../../../common/pure/volumes/data-advice.ts';
+import { databaseOfImage, needsNoSave } from '../../../common/pure/volumes/databases.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { CheckpointVolume } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';

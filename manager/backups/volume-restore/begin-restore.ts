@@ -17,7 +17,7 @@ import { newestWarning, shrinkWarning } from '../volumes/shrunk-snapshot.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { snapshotView } from '../volumes/backup-views.ts';
 import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
-import type { VolumeParts } from '../../controlapi/volumes/survey.ts';
+import type { VolumeParts } from '../../volumes/api/survey.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
 import { pairReportOf } from '../../standby/rules/pairs.ts';

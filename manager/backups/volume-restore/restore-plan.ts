@@ -37,7 +37,7 @@ import { pairReportOf } from '../../standby/rules/pairs.ts';
 import { checkVolumes } from '../../volumes/transition/check.ts';
 import { keepOffText } from '../../../proto/http/volumes.ts';
 import { onVolumes, rulingOn, titlesOf } from '../../operations/ruling.ts';
-import { checkRestorable } from '../../controlapi/volumes/checks.ts';
+import { checkRestorable } from '../../volumes/api/checks.ts';
 
 const keptText = 'The node keeps it until "shoal volume prune".';
 

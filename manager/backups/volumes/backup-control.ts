@@ -57,7 +57,7 @@ import {
 } from '../repository/repository-spec.ts';
 import { findSnapshot } from '../volume-restore/restore-plan.ts';
 import { RestoreStarter } from '../volume-restore/begin-restore.ts';
-import type { VolumeParts } from '../../controlapi/volumes/survey.ts';
+import type { VolumeParts } from '../../volumes/api/survey.ts';
 import { ownsVolume } from '../../releases/owners.ts';
 import { isSnapshotOf } from '../../store/tables/volumes.ts';
 import { missingBackupNote } from '../rules/lost-backup.ts';

@@ -18,7 +18,7 @@ import { isReporting, nodeName } from '../../volumes/rules/copies.ts';
 import { holdersOfTree, treesInUse } from '../../volumes/rules/file-trees.ts';
 import { fetchOn, obstacleOf, platformOf, platformText } from '../../images/pushed/image-copies.ts';
 import { holdersOf } from '../../images/pushed/pushed-image.ts';
-import { leavingVolumes } from './leaving-volumes.ts';
+import { leavingVolumes } from '../../volumes/api/leaving-volumes.ts';
 import { findNode, type ManagersSeen } from './node.ts';
 
 type RemovalParts = Pick<SubmitParts, 'proposer'> &

@@ -8,7 +8,7 @@ import { isRestoring } from '../../store/cluster-restore.ts';
 import { rememberedVolumes } from '../../volumes/rules/previews.ts';
 import { forgetVolumes, hasStoppingTasks } from '../stacks/removal.ts';
 import { stagingChange } from '../stacks/staging.ts';
-import type { VolumeParts } from '../volumes/survey.ts';
+import type { VolumeParts } from '../../volumes/api/survey.ts';
 import { expireVolume } from './expire-volume.ts';
 import { beginStep, lastStep, obstacleStep, removalStep } from './expiry-steps.ts';
 import type { PreviewState } from './expiry-steps.ts';

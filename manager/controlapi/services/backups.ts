@@ -1,7 +1,7 @@
 import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { backupLabel, backupSettingsOf } from '../../backups/rules/backup-labels.ts';
@@ -11,7 +11,7 @@ import { isBound, mainSlotOf, mountPointsOf, usesOfNextTask } from '../../volume
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { formatRetention, lowersRetention, type Retention } from '../../backups/rules/retention.ts';
 import { slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
-import { isTranslated } from '../../volumes/rules/writers.ts';
+import { isTranslated } from '../../volumes/rules/databases/writers.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';

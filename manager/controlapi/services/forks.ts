@@ -8,7 +8,7 @@ import { firstSlotOf, localMountsOf } from '../../volumes/rules/mounts.ts';
 import { describeVolume, policyLabel } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { holdsData } from '../../volumes/rules/vanished.ts';
-import { commonMounts, databaseIn, replicasAtMost } from '../../volumes/rules/writers.ts';
+import { commonMounts, databaseIn, replicasAtMost } from '../../volumes/rules/databases/writers.ts';
 import { serviceNamed } from './service.ts';
 
 /** Judges by the homes' last reports. @throws ShoalError `failedPrecondition` */

@@ -6,7 +6,7 @@ import { isSameContainer } from '../../specs/same-container.ts';
 import { parseHooks, parseShares } from '../../specs/share-labels.ts';
 import { sharedServices, sharesOf } from '../../specs/shares.ts';
 import type { StoreView } from '../../store/view.ts';
-import { protectedMounts } from '../../volumes/rules/borrowed-databases.ts';
+import { protectedMounts } from '../../volumes/rules/databases/borrowed-databases.ts';
 import { shareLabels } from '../../specs/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
 

@@ -1,10 +1,10 @@
 // The user's choice to let several tasks write to a service's data.
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { databaseHold } from '../../volumes/rules/extra-replicas.ts';
+import { databaseHold } from '../../volumes/rules/databases/extra-replicas.ts';
 import { holdText } from '../../volumes/rules/holds.ts';
 import { firstSlotOf } from '../../volumes/rules/mounts.ts';
 import { labelledPolicy } from '../../volumes/rules/policy.ts';
-import { allowsWriters, mayBeDefault } from '../../volumes/rules/writers.ts';
+import { allowsWriters, mayBeDefault } from '../../volumes/rules/databases/writers.ts';
 import type { StoreView } from '../../store/view.ts';
 
 export interface WriterAdmission {

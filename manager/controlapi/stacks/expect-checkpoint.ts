@@ -1,6 +1,6 @@
 // Says in a plan whether its checkpoint is expected, and refuses the release that needs one in vain. The release asks the nodes again.
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import { unsavedAdvice } from '../../../common/pure/data-advice.ts';
+import { unsavedAdvice } from '../../../common/pure/volumes/data-advice.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { deadlines } from '../../deadlines.ts';

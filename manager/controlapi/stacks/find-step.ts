@@ -1,5 +1,5 @@
 // Asks the node with a database's data which one-way step a new spec takes.
-import { stepBetween, type VersionStep } from '../../../common/pure/database-versions.ts';
+import { stepBetween, type VersionStep } from '../../../common/pure/volumes/database-versions.ts';
 import { digestOf } from '../../../common/pure/images/image-reference.ts';
 import { errorOf } from '../../../common/run/failures.ts';
 import { newImagePaths, type ImagePaths, type VolumeCopy } from '../../../proto/gen/objects.ts';
@@ -19,7 +19,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf, homeNode, isReporting, nodeName } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { askNodes } from '../volumes/survey.ts';
+import { askNodes } from '../../volumes/api/survey.ts';
 import type { Nodes } from './local-images.ts';
 
 interface Pull {

@@ -25,7 +25,7 @@ import type { Planned } from './plan.ts';
 import { conditionOf } from '../../releases/condition.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { slotUsesOf } from '../../volumes/rules/users.ts';
-import { commonMounts, databaseIn } from '../../volumes/rules/writers.ts';
+import { commonMounts, databaseIn } from '../../volumes/rules/databases/writers.ts';
 import { proxiesAskedFor } from '../../../common/pure/proxy-marks.ts';
 import { dataRollbackAdvice } from '../../releases/checkpoints/advice.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';

@@ -1,5 +1,5 @@
 // Plans `--data-from` and `--allow`. `withIsolation` then admits each service, and `fillCopy` brings the data.
-import { volumeNameAt } from '../../../common/pure/image-volumes.ts';
+import { volumeNameAt } from '../../../common/pure/volumes/image-volumes.ts';
 import { withoutProxyMarks } from '../../../common/pure/proxy-marks.ts';
 import { newStack, newStackMemory, Table, type StackCopy } from '../../../proto/gen/objects.ts';
 import { allowances } from '../../../proto/http/stacks.ts';

@@ -35,7 +35,7 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isLive } from '../../store/task-state.ts';
 import { serviceNamed } from '../services/service.ts';
-import { askNodes } from '../volumes/survey.ts';
+import { askNodes } from '../../volumes/api/survey.ts';
 import type { Nodes } from './local-images.ts';
 import type { Goal, PlanContext } from './plan.ts';
 import { keptImageOf } from '../../releases/kept-databases.ts';

@@ -1,6 +1,6 @@
 // Which volumes a release would start without data. The client asks the repository, so that no plan waits for it.
-import { usualVolumesOfImage } from '../../../common/pure/databases.ts';
-import { containerPathOf, volumeNameAt } from '../../../common/pure/image-volumes.ts';
+import { usualVolumesOfImage } from '../../../common/pure/volumes/databases.ts';
+import { containerPathOf, volumeNameAt } from '../../../common/pure/volumes/image-volumes.ts';
 import { Table, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { EmptyVolume, PlannedPath } from '../../../proto/http/stacks.ts';

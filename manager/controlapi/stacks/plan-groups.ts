@@ -11,10 +11,14 @@ import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import { homeKey } from '../../store/tables/volumes.ts';
 import { followersOf, type Follower } from '../../volumes/placement/group-decider.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import type { Member } from '../../volumes/rules/group-member.ts';
-import { placeOfGroup, type GroupFacts, type GroupPlace } from '../../volumes/rules/group-node.ts';
-import { splitsOf } from '../../volumes/rules/group-splits.ts';
-import { groupsAmong, sharedLinks } from '../../volumes/rules/groups.ts';
+import type { Member } from '../../volumes/rules/groups/group-member.ts';
+import {
+  placeOfGroup,
+  type GroupFacts,
+  type GroupPlace,
+} from '../../volumes/rules/groups/group-node.ts';
+import { splitsOf } from '../../volumes/rules/groups/group-splits.ts';
+import { groupsAmong, sharedLinks } from '../../volumes/rules/groups/groups.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 import { checkUnlinked } from './plan-links.ts';

@@ -11,7 +11,7 @@ import { isScheduled } from '../../specs/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { hasOptedOut, linksOf } from '../../volumes/rules/groups.ts';
+import { hasOptedOut, linksOf } from '../../volumes/rules/groups/groups.ts';
 import { serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
 import { shortName } from '../../specs/stack.ts';

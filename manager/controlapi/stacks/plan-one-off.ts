@@ -9,7 +9,7 @@ import type { OneOffOptions } from '../../../proto/http/one-offs.ts';
 import { shortName } from '../../specs/stack.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { clashesOf, type Clash } from '../../volumes/rules/one-offs.ts';
+import { clashesOf, type Clash } from '../../volumes/rules/databases/one-offs.ts';
 import { cleanPath, pathsLabel, policyLabel } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { serviceNamed } from '../services/service.ts';

@@ -5,7 +5,7 @@ import { copiesOf } from '../../volumes/rules/copies.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { labelledPolicy, policyLabel } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { allowsWriters, isShipped, replicasAtMost } from '../../volumes/rules/writers.ts';
+import { allowsWriters, isShipped, replicasAtMost } from '../../volumes/rules/databases/writers.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../services/service.ts';
 

@@ -1,5 +1,5 @@
 import { ScaleLabel } from '../../../common/pure/labels.ts';
-import { allowsCopies, commonMounts } from '../../volumes/rules/writers.ts';
+import { allowsCopies, commonMounts } from '../../volumes/rules/databases/writers.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 

@@ -1,6 +1,10 @@
 // Asks before a deploy or a rollback gives a database's data an image that is a one-way step away.
-import { stepBetween, stepText, whyForbidden } from '../../../common/pure/database-versions.ts';
-import { serverOfImage } from '../../../common/pure/databases.ts';
+import {
+  stepBetween,
+  stepText,
+  whyForbidden,
+} from '../../../common/pure/volumes/database-versions.ts';
+import { serverOfImage } from '../../../common/pure/volumes/databases.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import { Table, type DataRollback } from '../../../proto/gen/objects.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';

@@ -43,7 +43,7 @@ import {
   type ServicePlan,
   type WantedService,
 } from './plan-service.ts';
-import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
+import { askEmptyStarts, type Losses } from '../../volumes/api/empty-start.ts';
 import { warnOfIdleLabels } from './plan-labels.ts';
 import { warnOfSleepers } from './plan-sleep.ts';
 import { warnOfCutRequests, warnOfFailingVisits, warnOfUntriedRemovals } from './plan-visitors.ts';

@@ -15,7 +15,7 @@ import {
   policyLabel,
   policyOf,
 } from '../../volumes/rules/policy.ts';
-import { isTranslated } from '../../volumes/rules/writers.ts';
+import { isTranslated } from '../../volumes/rules/databases/writers.ts';
 
 /** Validates the labels that are in effect in `spec.volumes`. @throws ShoalError `invalidSpec {field}` */
 export function checkVolumeLabels(spec: ServiceSpec): void {

@@ -24,7 +24,7 @@ import { UpdatingServices } from '../../releases/driver/updating-services.ts';
 import { deadlines } from '../../deadlines.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';
 import { newFetchImageRequest, type FetchImageResponse } from '../../../proto/gen/images.ts';
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { pinnedImage } from '../rules/image-pin.ts';
 import { runStep } from '../../leader/node-step.ts';
 import { ProgressMarks } from '../../../common/pure/progress-text.ts';

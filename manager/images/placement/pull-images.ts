@@ -11,8 +11,8 @@ import { nodeNameOf } from '../../reports/timeline/names.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { OperationRunner } from '../../volumes/operation.ts';
-import { companionsOf } from '../../volumes/rules/group-volumes.ts';
-import { placedTasks } from '../../volumes/rules/groups.ts';
+import { companionsOf } from '../../volumes/rules/groups/group-volumes.ts';
+import { placedTasks } from '../../volumes/rules/groups/groups.ts';
 import { deadlines } from '../../deadlines.ts';
 import { runStep, type StepParts } from '../../leader/node-step.ts';
 

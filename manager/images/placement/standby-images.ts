@@ -14,7 +14,7 @@ import type { StoreView } from '../../store/view.ts';
 import { followersOf } from '../../standby/placement/standby-node.ts';
 import { putHome, readVolume } from '../../volumes/rules/changes.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
-import { placedTasks } from '../../volumes/rules/groups.ts';
+import { placedTasks } from '../../volumes/rules/groups/groups.ts';
 import { standbyGroups, standbyNode } from '../../standby/rules/pairs.ts';
 import { whilePairsExist, type PairJobParts } from '../../standby/jobs/care-job.ts';
 import { deadlines } from '../../deadlines.ts';

@@ -6,8 +6,8 @@ import {
   tagFixesVersion,
   whyForbidden,
   type VersionStep,
-} from '../../../common/pure/database-versions.ts';
-import { databaseAtPath, serverOfImage } from '../../../common/pure/databases.ts';
+} from '../../../common/pure/volumes/database-versions.ts';
+import { databaseAtPath, serverOfImage } from '../../../common/pure/volumes/databases.ts';
 import type { ImageBuild } from '../../../proto/gen/images.ts';
 import type { SeenImage } from '../../../proto/gen/objects.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
@@ -23,7 +23,7 @@ import { isDown } from '../../store/node-status.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { seenDatabases } from '../../volumes/rules/seen-databases.ts';
+import { seenDatabases } from '../../volumes/rules/databases/seen-databases.ts';
 import { unlessFailed } from '../unless-failed.ts';
 import type { Move } from './plan-update.ts';
 import { withSteps } from '../../controlapi/stacks/plan-versions.ts';

@@ -30,7 +30,7 @@ import {
   readStep,
 } from '../../specs/stack.ts';
 import { noChange, type Scope } from './steps.ts';
-import { stepText, whyForbidden } from '../../../common/pure/database-versions.ts';
+import { stepText, whyForbidden } from '../../../common/pure/volumes/database-versions.ts';
 import { databaseData, leavesDirectory, stepOf } from '../database-changes.ts';
 import { databasesToKeep } from '../kept-databases.ts';
 import { loginsToKeep } from '../kept-logins.ts';

@@ -7,7 +7,7 @@ import { describeVolume } from '../../volumes/rules/policy.ts';
 import { slotUsesOf } from '../../volumes/rules/users.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { groupNodeOf } from '../../volumes/rules/group-node.ts';
+import { groupNodeOf } from '../../volumes/rules/groups/group-node.ts';
 import { roomFacts } from '../../scheduler/fit-together.ts';
 
 /** How many volumes the notes of an explanation name. */

@@ -7,7 +7,7 @@ import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Finding, ProblemSources } from './finding.ts';
-import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
+import { isAnonymousName } from '../../../common/pure/volumes/image-volumes.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { lastPlaced } from '../../specs/succession.ts';
 import { nodeNameOf } from '../timeline/names.ts';

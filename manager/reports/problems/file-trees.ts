@@ -5,7 +5,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import { recreateAdvice } from '../../releases/dormant-advice.ts';
 import { copyMounts, fileConflictOf } from '../../releases/file-conflicts.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
-import { containerDatabases, walRemedy } from '../../volumes/rules/seen-databases.ts';
+import { containerDatabases, walRemedy } from '../../volumes/rules/databases/seen-databases.ts';
 
 const missing = {
   kind: 'files-missing',

@@ -1,9 +1,9 @@
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
-import { isOpen, type Member } from '../../volumes/rules/group-member.ts';
-import { placeOfGroup } from '../../volumes/rules/group-node.ts';
-import { splitsOf } from '../../volumes/rules/group-splits.ts';
-import { groupsAmong, placedTasks } from '../../volumes/rules/groups.ts';
+import { isOpen, type Member } from '../../volumes/rules/groups/group-member.ts';
+import { placeOfGroup } from '../../volumes/rules/groups/group-node.ts';
+import { splitsOf } from '../../volumes/rules/groups/group-splits.ts';
+import { groupsAmong, placedTasks } from '../../volumes/rules/groups/groups.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** Services that run apart from their placement group. A task that is stopped or being moved, or whose node is down or drained, does not count. */

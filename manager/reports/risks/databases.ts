@@ -1,10 +1,14 @@
-import { databaseAtPath, databaseOfImage, usualDirectory } from '../../../common/pure/databases.ts';
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import {
+  databaseAtPath,
+  databaseOfImage,
+  usualDirectory,
+} from '../../../common/pure/volumes/databases.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { disposablePaths, withImageMounts } from '../../volumes/rules/slots.ts';
-import { replicasAtMost, volumeOf } from '../../volumes/rules/writers.ts';
+import { replicasAtMost, volumeOf } from '../../volumes/rules/databases/writers.ts';
 import { serviceSubject } from '../problems/finding.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { isUp } from '../../store/task-state.ts';
@@ -15,7 +19,7 @@ import {
   containerCause,
   containerDatabases,
   walRemedy,
-} from '../../volumes/rules/seen-databases.ts';
+} from '../../volumes/rules/databases/seen-databases.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { openDatabase } from '../../specs/open-database.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';

@@ -1,5 +1,5 @@
 // Data that Shoal cannot back up, because it has no home.
-import { belongsToSystem } from '../../../common/pure/system-paths.ts';
+import { belongsToSystem } from '../../../common/pure/volumes/system-paths.ts';
 import { MountType, type Mount } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { copiesOf, nodeRef } from '../../volumes/rules/copies.ts';
@@ -15,7 +15,7 @@ import {
 } from '../../volumes/rules/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
 import { holdsData, temporaryPath } from '../../volumes/rules/vanished.ts';
-import { commonMounts, replicasAtMost, volumeOf } from '../../volumes/rules/writers.ts';
+import { commonMounts, replicasAtMost, volumeOf } from '../../volumes/rules/databases/writers.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -2,7 +2,7 @@ import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { whyNotStandby } from '../../standby/placement/standby-node.ts';
 import { copyOn, homeNode, nodeName } from '../../volumes/rules/copies.ts';
-import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
+import { tiedVolumes } from '../../volumes/rules/groups/group-volumes.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { needsBackup } from './backups.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';

@@ -8,7 +8,7 @@ import { slotsBoundTo } from '../../volumes/rules/users.ts';
 import type { StoreView } from '../../store/view.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
 import { labelRemedy } from './remedies.ts';
-import { postgresLoad } from '../../../common/pure/databases.ts';
+import { postgresLoad } from '../../../common/pure/volumes/databases.ts';
 
 /** Clients and health checks commonly time out after this long. */
 const longPauseMs = 5000;

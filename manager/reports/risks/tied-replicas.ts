@@ -6,7 +6,7 @@ import { homedRows } from '../../volumes/rules/gate.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { isTiedOnlyByShipped } from '../../volumes/rules/shipped-copies.ts';
 import { servicesWithMounts, slotUsesOf } from '../../volumes/rules/users.ts';
-import { commonMounts } from '../../volumes/rules/writers.ts';
+import { commonMounts } from '../../volumes/rules/databases/writers.ts';
 import { serviceSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { inComposeFile } from './remedies.ts';

@@ -1,4 +1,4 @@
-import { unsavedAdvice } from '../../../common/pure/data-advice.ts';
+import { unsavedAdvice } from '../../../common/pure/volumes/data-advice.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
 

@@ -27,9 +27,9 @@ import { refuseIfPairSurvives } from '../rules/lost.ts';
 import { allGivenUp } from '../rules/stray.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
-import { checkToken, checkUnchanged } from '../../controlapi/volumes/checks.ts';
-import type { VolumeParts } from '../../controlapi/volumes/survey.ts';
-import { volumeViews } from '../../controlapi/volumes/volume-views.ts';
+import { checkToken, checkUnchanged } from '../../volumes/api/checks.ts';
+import type { VolumeParts } from '../../volumes/api/survey.ts';
+import { volumeViews } from '../../volumes/api/volume-views.ts';
 
 /** The node's diverged images of the volume. A pair would take the place of a plain copy, so a node with one has none. */
 export function adoptableImages(view: StoreView, name: string, node: NodeRow): readonly KeptCopy[] {

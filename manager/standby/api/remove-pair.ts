@@ -10,7 +10,7 @@ import { homeName, nodeName } from '../../volumes/rules/copies.ts';
 import { withoutPair } from '../rules/conversions.ts';
 import { standbyName } from '../rules/pairs.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { changedMeanwhile } from '../../controlapi/volumes/checks.ts';
+import { changedMeanwhile } from '../../volumes/api/checks.ts';
 import { isDown } from '../../store/node-status.ts';
 
 /** The volume's kept copies as the nodes last reported them. */

@@ -13,7 +13,7 @@ import { addChange, growChange, removeChange } from './standby-changes.ts';
 import { checkDataFits } from './standby-fit.ts';
 import { overrideChange } from './standby-override.ts';
 import { verifyChange } from './standby-verify.ts';
-import type { VolumeParts } from '../../controlapi/volumes/survey.ts';
+import type { VolumeParts } from '../../volumes/api/survey.ts';
 import { isDifferent } from '../rules/trust.ts';
 
 interface StandbyParts extends VolumeParts {

@@ -5,7 +5,7 @@ import { adoptionOf } from '../../volumes/rules/adoption.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
 import { reservedBytes, type Sizes } from '../rules/wanted.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { askNodes, type VolumeParts } from '../../controlapi/volumes/survey.ts';
+import { askNodes, type VolumeParts } from '../../volumes/api/survey.ts';
 
 interface Nodes extends Pick<VolumeParts, 'channelTo'> {
   readonly view: StoreView;

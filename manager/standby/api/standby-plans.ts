@@ -5,7 +5,7 @@ import { keptCheckpoints } from '../../specs/stack.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName, nodeName } from '../../volumes/rules/copies.ts';
-import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
+import { tiedVolumes } from '../../volumes/rules/groups/group-volumes.ts';
 import { rowAt, type PairOffer } from '../rules/begin.ts';
 import { standbyName } from '../rules/pairs.ts';
 import { shownStandbyState } from '../rules/state.ts';

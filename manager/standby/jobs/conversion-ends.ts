@@ -1,7 +1,7 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { lacksData } from '../../../common/pure/vanished-data.ts';
+import { lacksData } from '../../../common/pure/volumes/vanished-data.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { StandbyPhase, Table } from '../../../proto/gen/objects.ts';

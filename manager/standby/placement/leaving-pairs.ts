@@ -9,7 +9,7 @@ import { nextStandby } from './standby-care.ts';
 import { whyStandbyNeeded } from './standby-swap.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
 import { homeName } from '../../volumes/rules/copies.ts';
-import { usersOf } from '../../volumes/rules/group-volumes.ts';
+import { usersOf } from '../../volumes/rules/groups/group-volumes.ts';
 import { activeStandby, standbyGroup, standbyNode } from '../rules/pairs.ts';
 import { standbyState } from '../rules/state.ts';
 import { pairsOn } from '../rules/room.ts';

@@ -18,7 +18,7 @@ import {
   begunOperation,
 } from '../../volumes/rules/changes.ts';
 import { homeName, homeNode, isReporting, nodeName } from '../../volumes/rules/copies.ts';
-import { usersOf } from '../../volumes/rules/group-volumes.ts';
+import { usersOf } from '../../volumes/rules/groups/group-volumes.ts';
 import { keepsVolumes } from '../../volumes/rules/holds.ts';
 import { liveReports, standbyName, standbyNode } from '../rules/pairs.ts';
 import { standbyState } from '../rules/state.ts';

@@ -5,7 +5,7 @@ import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
-import { companionsOf, usersOf } from '../../volumes/rules/group-volumes.ts';
+import { companionsOf, usersOf } from '../../volumes/rules/groups/group-volumes.ts';
 import { loadOf, whyNotDestination, whyOccupied } from '../../volumes/placement/destination.ts';
 import { pairsOn, unreservedBytes, whyNoCopy } from '../rules/room.ts';
 import { hasDrbd, refusalsText } from './pair-refusals.ts';

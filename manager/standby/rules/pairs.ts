@@ -10,7 +10,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeNode, nodeName } from '../../volumes/rules/copies.ts';
-import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
+import { tiedVolumes } from '../../volumes/rules/groups/group-volumes.ts';
 import { nodeIs } from '../../store/node-status.ts';
 
 /** The volume's standby while the pair holds the data that counts. */

@@ -23,7 +23,7 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
-import { tiedVolumes, usersOf } from '../rules/group-volumes.ts';
+import { tiedVolumes, usersOf } from '../rules/groups/group-volumes.ts';
 import { asksForReboot } from '../../specs/reboot.ts';
 import { pickTarget, readyStandby } from '../../standby/placement/standby-swap.ts';
 import { asId } from '../../../common/pure/ids.ts';

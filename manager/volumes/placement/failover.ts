@@ -10,7 +10,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { activeOperation, readVolume, setHome } from '../rules/changes.ts';
 import { copyOn, homeNode, nodeName } from '../rules/copies.ts';
-import { tiedVolumes, usersOf } from '../rules/group-volumes.ts';
+import { tiedVolumes, usersOf } from '../rules/groups/group-volumes.ts';
 import { keepsVolumes } from '../rules/holds.ts';
 import { mayFailOver } from '../rules/shipped-copies.ts';
 import { unrestored } from '../../backups/rules/unrestored.ts';

@@ -8,7 +8,7 @@ import type { StoreEvent } from '../../store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from './adoption.ts';
-import { protectedMounts } from './borrowed-databases.ts';
+import { protectedMounts } from './databases/borrowed-databases.ts';
 import { borrowedMounts, borrowsVolumes, isLent } from './borrowed.ts';
 import { readVolume, setHome } from './changes.ts';
 import { copiesOf } from './copies.ts';

@@ -1,5 +1,5 @@
 // The mounts that `volumes_from` adds to a task. Its spec cannot list them all: only a node knows the volumes of an image.
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';

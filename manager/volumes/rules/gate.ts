@@ -10,7 +10,7 @@ import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from './adoption.ts';
 import { stopsTasks } from './changes.ts';
 import { copyOn, homeName, homeNode } from './copies.ts';
-import { recordedRefusal, replicaHold } from './extra-replicas.ts';
+import { recordedRefusal, replicaHold } from './databases/extra-replicas.ts';
 import {
   adoptionHold,
   closedHomeHold,
@@ -30,7 +30,7 @@ import {
   usesOfTask,
   type VolumeUse,
 } from './mounts.ts';
-import { oneOffHold } from './one-offs.ts';
+import { oneOffHold } from './databases/one-offs.ts';
 import { describeVolume, isHostPath } from './policy.ts';
 import { returningVolumesOfSlot } from './slots.ts';
 import { tasksMounting, volumeRow } from './users.ts';

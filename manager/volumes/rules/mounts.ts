@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
 import { type ImageVolume, Table } from '../../../proto/gen/objects.ts';
 import { MountType, VolumePolicy, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';

@@ -4,7 +4,7 @@ import type { StoreView } from '../../store/view.ts';
 import { copiesOf, copyOn, homeNode } from './copies.ts';
 import { isBound } from './mounts.ts';
 import { mayMount, slotsBoundTo, volumeRow, type SlotUses } from './users.ts';
-import { isShipped } from './writers.ts';
+import { isShipped } from './databases/writers.ts';
 
 export function getsShippedFiles(view: StoreView, name: string): boolean {
   return slotsBoundTo(view, name).some(({ service }) => isShipped(service.current.spec, name));

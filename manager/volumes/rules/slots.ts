@@ -1,6 +1,6 @@
 // What a slot of a deployed service keeps although its spec does not say so: its host name, and the volumes that its image declares.
 import { asId } from '../../../common/pure/ids.ts';
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { VolumeLabel, disposableLabel } from '../../../common/pure/labels.ts';
 import { nameChecksum } from '../../../common/pure/name-checksum.ts';
 import { anonymousVolumesIn } from '../../../common/pure/older-texts.ts';

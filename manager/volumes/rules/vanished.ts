@@ -1,5 +1,5 @@
 // Data that a home had and no longer has, although no user asked for its removal.
-import { lacksData } from '../../../common/pure/vanished-data.ts';
+import { lacksData } from '../../../common/pure/volumes/vanished-data.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import {
   CopyState,

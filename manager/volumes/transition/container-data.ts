@@ -9,9 +9,9 @@ import {
   containerDatabases,
   isAtOrBelow,
   type ContainerDatabase,
-} from '../rules/seen-databases.ts';
+} from '../rules/databases/seen-databases.ts';
 import { tasksMounting, volumeRow } from '../rules/users.ts';
-import { replicasAtMost } from '../rules/writers.ts';
+import { replicasAtMost } from '../rules/databases/writers.ts';
 import type { Finding, ServiceChange, Transition } from './transition.ts';
 
 /** Repeats the risk of a database in a container, and asks before that container goes. It may be a cache, so nothing is refused. */

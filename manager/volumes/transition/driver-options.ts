@@ -1,5 +1,5 @@
 // An engine ignores a mount's driver and options if it already has a volume of that name.
-import { optionsChecksum } from '../../../common/pure/volume-options.ts';
+import { optionsChecksum } from '../../../common/pure/volumes/volume-options.ts';
 import { MountType, type Mount } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { mountsOf } from '../../releases/data-record.ts';

@@ -1,5 +1,5 @@
 // Data that a service has or had at a path, and no longer finds there.
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { Table, type DataMount } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -33,8 +33,8 @@ import {
 } from './transition.ts';
 import { leftPgdata } from './pgdata.ts';
 import { copiesOf } from '../rules/copies.ts';
-import { isAtOrBelow } from '../rules/seen-databases.ts';
-import { postgresGuide } from '../../../common/pure/database-versions.ts';
+import { isAtOrBelow } from '../rules/databases/seen-databases.ts';
+import { postgresGuide } from '../../../common/pure/volumes/database-versions.ts';
 
 /** How a service comes to lack `old`. */
 type Loss = { readonly old: DataMount } & (

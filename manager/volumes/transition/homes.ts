@@ -25,10 +25,10 @@ import {
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { begunOperation } from '../rules/changes.ts';
 import { splitHold, staysAtHome } from '../rules/gate.ts';
-import { isOpen } from '../rules/group-member.ts';
+import { isOpen } from '../rules/groups/group-member.ts';
 import { holdText } from '../rules/holds.ts';
 import { formerVolumesOfSlot } from '../rules/slots.ts';
-import { isTranslated, replicasAtMost } from '../rules/writers.ts';
+import { isTranslated, replicasAtMost } from '../rules/databases/writers.ts';
 
 /** Slots of one service that are checked before they run. */
 const slotsMax = 1000;

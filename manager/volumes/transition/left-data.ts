@@ -7,9 +7,9 @@ import type { StoreView } from '../../store/view.ts';
 import { copiesOf, homeName } from '../rules/copies.ts';
 import { volumeRow } from '../rules/users.ts';
 import { hasVanished, holdsData } from '../rules/vanished.ts';
-import { databaseIn } from '../rules/writers.ts';
+import { databaseIn } from '../rules/databases/writers.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
-import { isAtOrBelow } from '../rules/seen-databases.ts';
+import { isAtOrBelow } from '../rules/databases/seen-databases.ts';
 
 /** The record of the services that the stack no longer has, or that the transition leaves out or creates again. */
 export function formerData(transition: Transition): readonly DataMount[] {

@@ -1,12 +1,12 @@
 // Data that a service finds only under its former name or host name.
-import { databaseAtPath, hostnameInData } from '../../../common/pure/databases.ts';
+import { databaseAtPath, hostnameInData } from '../../../common/pure/volumes/databases.ts';
 import { splitImageReference } from '../../../common/pure/images/image-reference.ts';
-import { containerPathOf, volumeNameAt } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf, volumeNameAt } from '../../../common/pure/volumes/image-volumes.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { copiesOf } from '../rules/copies.ts';
 import { localMountsOf, mainSlotOf } from '../rules/mounts.ts';
 import { withImageMounts, imageVolumesOfStack, slotHostname } from '../rules/slots.ts';
-import { commonMounts, volumeOf } from '../rules/writers.ts';
+import { commonMounts, volumeOf } from '../rules/databases/writers.ts';
 import { replicasUnder } from '../../store/replicas.ts';
 import type { StoreView } from '../../store/view.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';

@@ -1,8 +1,12 @@
-import { databaseAtPath, pgdataIn, usualDirectory } from '../../../common/pure/databases.ts';
+import {
+  databaseAtPath,
+  pgdataIn,
+  usualDirectory,
+} from '../../../common/pure/volumes/databases.ts';
 import type { DataMount } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { copiesOf } from '../rules/copies.ts';
-import { isAtOrBelow } from '../rules/seen-databases.ts';
+import { isAtOrBelow } from '../rules/databases/seen-databases.ts';
 import type { Transition } from './transition.ts';
 
 /** The directory to which the `PGDATA` of the service, or else of its image, no longer points; empty if there is none. */

@@ -20,11 +20,11 @@ import {
   isShipped,
   replicasAtMost,
   volumeOf,
-} from '../rules/writers.ts';
+} from '../rules/databases/writers.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { StoreView } from '../../store/view.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
-import { candidatesOf, runsNoServer } from '../rules/servers.ts';
+import { candidatesOf, runsNoServer } from '../rules/databases/servers.ts';
 
 /** Refuses a second task on a database. What runs already is only warned about, unless the project changes that service. */
 export function* extraReplicas(transition: Transition): Iterable<Finding> {

@@ -8,8 +8,8 @@ import {
   withServer,
   type Candidate,
   type Rivalry,
-} from '../rules/servers.ts';
-import { databaseByFiles, isTranslated } from '../rules/writers.ts';
+} from '../rules/databases/servers.ts';
+import { databaseByFiles, isTranslated } from '../rules/databases/writers.ts';
 import { runsAsPreview } from '../rules/previews.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
 import { isAllowed } from './replicas.ts';

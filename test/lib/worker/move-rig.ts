@@ -25,8 +25,8 @@ import {
   VolumeOperationKind,
 } from '../../../proto/gen/objects.ts';
 import { LocalCopies, type CopyRepair } from '../../../worker/volumes/local-copies.ts';
-import { moveDestination } from '../../../worker/volumes/move/move-destination.ts';
-import { moveSource } from '../../../worker/volumes/move/move-source.ts';
+import { moveDestination } from '../../../worker/volumes/moves/move-destination.ts';
+import { moveSource } from '../../../worker/volumes/moves/move-source.ts';
 import { KeptLog } from '../fakes/kept-log.ts';
 import { noSigner } from '../fakes/no-signer.ts';
 import { notFaked } from '../fakes/not-faked.ts';

@@ -13,7 +13,7 @@ import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '../../../common/platform/host-files.ts';
 import { runProgram } from '../../../common/platform/programs.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import type { RemappedRoot } from '../../../common/pure/id-mapping.ts';
+import type { RemappedRoot } from '../../../common/pure/volumes/id-mapping.ts';
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { nextReplacedId } from '../../../common/pure/backups/replaced-content.ts';
 import { Lanes } from '../../../common/run/lanes.ts';

@@ -2,9 +2,13 @@ import { chmod, chown, mkdir, opendir, stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { readSubordinateIds } from '../../../common/platform/subordinate-ids.ts';
-import { containerIdOf, hostIdOf, type RemappedRoot } from '../../../common/pure/id-mapping.ts';
+import {
+  containerIdOf,
+  hostIdOf,
+  type RemappedRoot,
+} from '../../../common/pure/volumes/id-mapping.ts';
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
-import { tarAttributes, tarPipe } from '../../../common/pure/tar-options.ts';
+import { tarAttributes, tarPipe } from '../../../common/pure/volumes/tar-options.ts';
 import type { Archives, Unpacking } from '../port.ts';
 import { readBatches, writeBatched } from '../../volumes/platform/batched-pipes.ts';
 import {

@@ -11,7 +11,7 @@ import type { TaskFiles } from '../../../common/ports/task-files.ts';
 import type { MemoryKills } from '../../../common/ports/host-memory.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { remappedRoot, type RemappedRoot } from '../../../common/pure/id-mapping.ts';
+import { remappedRoot, type RemappedRoot } from '../../../common/pure/volumes/id-mapping.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';

@@ -3,7 +3,7 @@ import type {
   ContainerDetails,
   EngineApi,
 } from '../../../common/ports/engine-api.ts';
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
 
 /** `body` with the image, the host name and the anonymous volumes of the container that it replaces. */

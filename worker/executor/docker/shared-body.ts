@@ -4,7 +4,7 @@ import type {
   HostConfigBody,
   MountBody,
 } from '../../../common/ports/engine-api.ts';
-import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 

@@ -3,7 +3,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import type { ResolverFiles } from '../../../common/ports/resolver-files.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { containerPath, fileReferences } from '../../../common/pure/file-references.ts';
-import { remappedRoot } from '../../../common/pure/id-mapping.ts';
+import { remappedRoot } from '../../../common/pure/volumes/id-mapping.ts';
 import {
   formatResolvConf,
   isNdots,

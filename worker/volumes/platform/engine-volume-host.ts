@@ -21,8 +21,8 @@ import type {
 } from '../../../proto/ports/volume-host.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
-import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
-import { optionsChecksum, showsHost } from '../../../common/pure/volume-options.ts';
+import { isAnonymousName } from '../../../common/pure/volumes/image-volumes.ts';
+import { optionsChecksum, showsHost } from '../../../common/pure/volumes/volume-options.ts';
 import type { CopyDigest } from '../../../proto/gen/volumes.ts';
 import { isHostPath } from '../users.ts';
 import { digestTree, lacksFiles } from './digest-tree.ts';

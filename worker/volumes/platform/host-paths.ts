@@ -2,7 +2,7 @@ import { lstat, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { VolumeUser } from '../../../common/ports/engine-api.ts';
 import { isShoalError, lastingRefusal, ShoalError } from '../../../common/pure/errors.ts';
-import { holdsNoData } from '../../../common/pure/system-paths.ts';
+import { holdsNoData } from '../../../common/pure/volumes/system-paths.ts';
 import type { PathHost, PinnedPath } from '../../../proto/ports/volume-host.ts';
 import { isHostPath, isTaskOf } from '../users.ts';
 import { explained, unless } from './file-errors.ts';

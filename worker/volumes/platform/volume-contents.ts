@@ -8,7 +8,7 @@ import {
   databaseSearch,
   isSqliteHeader,
   mayBeSqlite,
-} from '../../../common/pure/databases.ts';
+} from '../../../common/pure/volumes/databases.ts';
 import { maxTreeEntries } from '../../../common/pure/file-tree.ts';
 import { unless } from './file-errors.ts';
 import { hold, openBeneath, pathIn } from './trees/beneath.ts';

@@ -5,7 +5,7 @@ import type { EngineVolumeClient } from '../../../common/platform/engine/volume-
 import { hostFiles } from '../../../common/platform/host-files.ts';
 import type { VolumeUser } from '../../../common/ports/engine-api.ts';
 import { tryParseJson } from '../../../common/pure/json.ts';
-import { holdsNoData } from '../../../common/pure/system-paths.ts';
+import { holdsNoData } from '../../../common/pure/volumes/system-paths.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { Lanes } from '../../../common/run/lanes.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';

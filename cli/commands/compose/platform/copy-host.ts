@@ -1,6 +1,6 @@
 import { printable } from '../../../render/text.ts';
 import { CliError } from '../../context.ts';
-import { startTar } from '../../volume/platform/local-tar.ts';
+import { startTar } from '../../volumes/platform/local-tar.ts';
 import type { CopyHost } from '../containers.ts';
 
 const fs = process.getBuiltinModule('node:fs');

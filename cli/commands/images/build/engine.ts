@@ -1,4 +1,4 @@
-import { majorVersionIn } from '../../../../common/pure/database-versions.ts';
+import { majorVersionIn } from '../../../../common/pure/volumes/database-versions.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
 import { digestOf, keeperTag } from '../../../../common/pure/images/image-reference.ts';
 import { archiveAbove, countHeldLayers } from '../../../../common/run/image-archive/layers.ts';

@@ -14,7 +14,7 @@ import { portsText, replicasText, sortServices } from '../../service/render/serv
 import { renderTable } from '../../../render/table.ts';
 import { familiarImage, printable } from '../../../render/text.ts';
 import type { InfoView, NodeView, ServiceView, TaskView } from '../../../render/views.ts';
-import { copyFacts } from '../../volume/render/volume-changes.ts';
+import { copyFacts } from '../../volumes/render/volume-changes.ts';
 import {
   effectLines,
   groupProblems,

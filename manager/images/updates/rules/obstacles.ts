@@ -11,7 +11,10 @@ import { replicasUnder } from '../../../store/replicas.ts';
 import type { ServiceRow } from '../../../store/rows.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { containerCause, containerDatabases } from '../../../volumes/rules/seen-databases.ts';
+import {
+  containerCause,
+  containerDatabases,
+} from '../../../volumes/rules/databases/seen-databases.ts';
 import { unrepairedFailure } from '../../../releases/checkpoints/retention.ts';
 import { serviceCondition } from '../../../releases/current-condition.ts';
 import { volumesOfStack } from '../../../releases/stack-volumes.ts';

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { ownerOf } from '../../../lib/disk-owner.ts';
-import { archiveHost } from '../../../../cli/commands/volume/platform/archive-host.ts';
-import { runVolumeExport } from '../../../../cli/commands/volume/archives/export.ts';
+import { archiveHost } from '../../../../cli/commands/volumes/platform/archive-host.ts';
+import { runVolumeExport } from '../../../../cli/commands/volumes/archives/export.ts';
 import { FramedStream } from '../../../../proto/streams/framed-stream.ts';
 import { memoryConnection } from '../../../../common/run/rpc/memory-connection.ts';
 import { NodeBackupClient } from '../../../../manager/backups/repository/node-client.ts';

@@ -11,7 +11,7 @@ import { beginOperation, putHome } from '../../../../manager/volumes/rules/chang
 import { homeOf, putOp } from '../../../../manager/store/ops.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { mountFunctions } from '../../../../worker/standby/platform/mount-script.ts';
-import { moveConversion } from '../../../../worker/volumes/move/conversion.ts';
+import { moveConversion } from '../../../../worker/volumes/moves/conversion.ts';
 import { NodePairs } from '../../../../worker/volumes/node-pairs.ts';
 import { EngineVolumeHost } from '../../../../worker/volumes/platform/engine-volume-host.ts';
 import { RsyncCopier } from '../../../../worker/volumes/platform/rsync-copier.ts';

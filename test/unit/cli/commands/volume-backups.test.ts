@@ -6,7 +6,7 @@ import {
   runVolumeBackup,
   runVolumeSnapshots,
 } from '../../../../cli/commands/backups/volume-backups.ts';
-import { runVolumeRecover } from '../../../../cli/commands/volume/home.ts';
+import { runVolumeRecover } from '../../../../cli/commands/volumes/home.ts';
 import { runRepositorySet } from '../../../../cli/commands/backups/repository.ts';
 import { ConnectionError, DaemonError } from '../../../../cli/commands/context.ts';
 import { followRestore } from '../../../../cli/commands/backups/volume-restore.ts';

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 
 import { DaemonError } from '../../../../cli/commands/context.ts';
-import { followVolumeOperation } from '../../../../cli/commands/volume/follow-volume.ts';
+import { followVolumeOperation } from '../../../../cli/commands/volumes/follow-volume.ts';
 import { runNodeDrain } from '../../../../cli/commands/node/drain.ts';
 import { runStatus } from '../../../../cli/commands/swarm/status.ts';
-import { runVolumeAdopt, runVolumeRecover } from '../../../../cli/commands/volume/home.ts';
-import { runVolumePrune, runVolumeRm } from '../../../../cli/commands/volume/remove.ts';
-import { runVolumeInspect, runVolumeLs } from '../../../../cli/commands/volume/volumes.ts';
+import { runVolumeAdopt, runVolumeRecover } from '../../../../cli/commands/volumes/home.ts';
+import { runVolumePrune, runVolumeRm } from '../../../../cli/commands/volumes/remove.ts';
+import { runVolumeInspect, runVolumeLs } from '../../../../cli/commands/volumes/volumes.ts';
 import { infoJson } from '../../../lib/cli/cli-objects.ts';
 
 const { signal } = new AbortController();

@@ -9,7 +9,7 @@ import {
   tagFixesVersion,
   versionOfTag,
   whyForbidden,
-} from '../../../../common/pure/database-versions.ts';
+} from '../../../../common/pure/volumes/database-versions.ts';
 import { newerTags } from '../../../../common/pure/images/tag-versions.ts';
 import {
   isWindowOpen,

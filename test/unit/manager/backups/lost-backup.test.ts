@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { leavingVolumes } from '../../../../manager/controlapi/nodes/leaving-volumes.ts';
+import { leavingVolumes } from '../../../../manager/volumes/api/leaving-volumes.ts';
 import { backupProblems } from '../../../../manager/reports/problems/backup-problems.ts';
 import { lostHomeHold } from '../../../../manager/volumes/rules/holds.ts';
 import { NodeState } from '../../../../proto/gen/objects.ts';

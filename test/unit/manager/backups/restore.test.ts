@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { detailOf } from '../../../../worker/backups/platform/restic-errors.ts';
-import { strictLoad } from '../../../../common/pure/databases.ts';
+import { strictLoad } from '../../../../common/pure/volumes/databases.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { volumeProblems } from '../../../../manager/reports/problems/volume-problems.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { volumeNameAt } from '../../../../common/pure/image-volumes.ts';
+import { volumeNameAt } from '../../../../common/pure/volumes/image-volumes.ts';
 import {
   planRestore,
   restoreOps,

@@ -4,7 +4,7 @@ import { groupFindings } from '../../../../manager/reports/problems/groups.ts';
 import { deleteFacetOp, homeOf } from '../../../../manager/store/ops.ts';
 import { isLive, isPlaced } from '../../../../manager/store/task-state.ts';
 import { activeOperation, setHome } from '../../../../manager/volumes/rules/changes.ts';
-import { groupsAmong } from '../../../../manager/volumes/rules/groups.ts';
+import { groupsAmong } from '../../../../manager/volumes/rules/groups/groups.ts';
 import { hasOtherNode } from '../../../../manager/lifecycle/in-place.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { Impairment, newVolumeInventory, NodeState, Table } from '../../../../proto/gen/objects.ts';

@@ -19,8 +19,8 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
-import { startedMessage } from '../../../../common/pure/image-volumes.ts';
-import { exportNode } from '../../../../manager/controlapi/volumes/archive-plan.ts';
+import { startedMessage } from '../../../../common/pure/volumes/image-volumes.ts';
+import { exportNode } from '../../../../manager/volumes/archives/archive-plan.ts';
 import { updateWrite } from '../../../../manager/controlapi/services/update.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { removalStep } from '../../../../manager/controlapi/volumes/remove-copies.ts';
+import { removalStep } from '../../../../manager/volumes/api/remove-copies.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const volumes = { data: { name: 'shop_data' } };

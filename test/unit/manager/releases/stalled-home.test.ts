@@ -1,7 +1,7 @@
 // A database keeps running while the node that it would need next is stalled or suspect.
 import { expect, test } from 'vitest';
 import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
-import { drainedVolumes } from '../../../../manager/controlapi/volumes/drained-volumes.ts';
+import { drainedVolumes } from '../../../../manager/volumes/api/drained-volumes.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { activeOperation } from '../../../../manager/volumes/rules/changes.ts';
 import { Impairment, NodeState, Table } from '../../../../proto/gen/objects.ts';

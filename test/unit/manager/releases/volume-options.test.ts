@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { optionsChecksum } from '../../../../common/pure/volume-options.ts';
+import { optionsChecksum } from '../../../../common/pure/volumes/volume-options.ts';
 import { newVolumeInventory } from '../../../../proto/gen/objects.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 

@@ -2,9 +2,9 @@ import { expect, onTestFinished, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { keepVolumesLabel } from '../../../../common/pure/labels.ts';
-import { leavingVolumes } from '../../../../manager/controlapi/nodes/leaving-volumes.ts';
+import { leavingVolumes } from '../../../../manager/volumes/api/leaving-volumes.ts';
 import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
-import { VolumeMoveControl } from '../../../../manager/controlapi/volumes/volume-move-control.ts';
+import { VolumeMoveControl } from '../../../../manager/volumes/moves/volume-move-control.ts';
 import { takeoverObstacle } from '../../../../manager/standby/placement/takeover.ts';
 import { careForPairs } from '../../../../manager/standby/jobs/care-job.ts';
 import { keepStandbyImages } from '../../../../manager/images/placement/standby-images.ts';

@@ -12,7 +12,7 @@ import {
   newMovePass,
 } from '../../../../proto/gen/moves.ts';
 import { CopyState } from '../../../../proto/gen/objects.ts';
-import { moveConversion } from '../../../../worker/volumes/move/conversion.ts';
+import { moveConversion } from '../../../../worker/volumes/moves/conversion.ts';
 import { drive } from '../../../lib/drive.ts';
 import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
 import { MemoryVolumeHost } from '../../../lib/fakes/memory-volume-host.ts';

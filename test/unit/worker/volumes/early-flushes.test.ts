@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { flushDuring } from '../../../../worker/volumes/move/early-flushes.ts';
+import { flushDuring } from '../../../../worker/volumes/moves/early-flushes.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 test.for([

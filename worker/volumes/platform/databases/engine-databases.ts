@@ -18,7 +18,7 @@ import { dirname, join } from 'node:path';
 import type { EngineVolumeClient } from '../../../../common/platform/engine/volume-client.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
-import { holdsNoData } from '../../../../common/pure/system-paths.ts';
+import { holdsNoData } from '../../../../common/pure/volumes/system-paths.ts';
 import type {
   DatabaseHost,
   FoundDatabase,

@@ -1,7 +1,7 @@
 // Finds the databases of a container in its processes and its writable layer, without the engine.
 import { lstat, readdir, readFile, readlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { databaseOfLock, serverInDirectory } from '../../../../common/pure/databases.ts';
+import { databaseOfLock, serverInDirectory } from '../../../../common/pure/volumes/databases.ts';
 import type { LayerDatabases } from '../../../../proto/ports/container-probe.ts';
 import type { FoundDatabase } from '../../../../proto/ports/volume-host.ts';
 import { unless } from '../file-errors.ts';

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerStart } from '../../../../common/platform/engine/volume-client.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
-import { needsNoSave } from '../../../../common/pure/databases.ts';
+import { needsNoSave } from '../../../../common/pure/volumes/databases.ts';
 import { systemEnv } from '../confined-process.ts';
 import { holdDirect, pathIn } from '../trees/beneath.ts';
 import { loginCommands, settingsOf } from './redis-settings.ts';

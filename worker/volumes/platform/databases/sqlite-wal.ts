@@ -1,6 +1,6 @@
 // Checkpoints SQLite's write-ahead log, as https://sqlite.org/fileformat2.html describes it. It copies whole pages and never interprets one.
 import type { FileHandle } from 'node:fs/promises';
-import { isSqliteHeader } from '../../../../common/pure/databases.ts';
+import { isSqliteHeader } from '../../../../common/pure/volumes/databases.ts';
 
 export const walHeaderBytes = 32;
 const frameHeaderBytes = 24;

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import type { EngineStorage } from '../../../../common/platform/engine/volume-client.ts';
 import type { StringMap } from '../../../../common/ports/engine-api.ts';
 import { refused, ShoalError } from '../../../../common/pure/errors.ts';
-import { remappedRoot } from '../../../../common/pure/id-mapping.ts';
+import { remappedRoot } from '../../../../common/pure/volumes/id-mapping.ts';
 import { replacedCopyId } from '../../../../common/pure/standby/kept-copies.ts';
 import { copiesDirectory } from '../../../../common/pure/standby/standby-paths.ts';
 import { Lanes } from '../../../../common/run/lanes.ts';

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { opendir, readFile, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { formatOwnership, type Ownership } from '../../../../common/pure/mount-owners.ts';
+import { formatOwnership, type Ownership } from '../../../../common/pure/volumes/mount-owners.ts';
 import { unless } from '../file-errors.ts';
 import { openBeneath, pathIn } from './beneath.ts';
 import { settle } from './settle.ts';

@@ -22,9 +22,13 @@ import type { Clock } from '../../../../common/ports/clock.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { invalid } from '../../../../common/pure/errors.ts';
 import type { TreeEntry } from '../../../../common/pure/file-tree.ts';
-import { hostIdOf, remappedRoot, type RemappedRoot } from '../../../../common/pure/id-mapping.ts';
+import {
+  hostIdOf,
+  remappedRoot,
+  type RemappedRoot,
+} from '../../../../common/pure/volumes/id-mapping.ts';
 import { readSubordinateIds } from '../../../../common/platform/subordinate-ids.ts';
-import { formatOwnership, type Ownership } from '../../../../common/pure/mount-owners.ts';
+import { formatOwnership, type Ownership } from '../../../../common/pure/volumes/mount-owners.ts';
 import { SingleFlight } from '../../../../common/run/single-flight.ts';
 import type { CopyUpdate, FileWork, TreeHost, TreeSource } from '../../trees/port.ts';
 import { hasNoEntry, requireVisible } from '../engine-volume-host.ts';

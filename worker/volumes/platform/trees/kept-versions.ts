@@ -3,7 +3,11 @@ import { hash } from 'node:crypto';
 import { lstatSync, renameSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { databaseOfFiles, isSqliteHeader, mayBeSqlite } from '../../../../common/pure/databases.ts';
+import {
+  databaseOfFiles,
+  isSqliteHeader,
+  mayBeSqlite,
+} from '../../../../common/pure/volumes/databases.ts';
 import { hold, openBeneath, pathIn } from './beneath.ts';
 import { readShipped, writeShipped } from './shipped-record.ts';
 

@@ -1,8 +1,8 @@
 // What the views, the problems, the risks and the metrics say about a volume with a standby.
 import { expect, test } from 'vitest';
-import { renderVolume, renderVolumes } from '../../../../../cli/commands/volume/render/volumes.ts';
+import { renderVolume, renderVolumes } from '../../../../../cli/commands/volumes/render/volumes.ts';
 import { runSteps } from '../../../../../common/pure/steps.ts';
-import { volumeViews } from '../../../../../manager/controlapi/volumes/volume-views.ts';
+import { volumeViews } from '../../../../../manager/volumes/api/volume-views.ts';
 import { clusterSamples } from '../../../../../manager/reports/metrics/cluster-samples.ts';
 import { putHome } from '../../../../../manager/volumes/rules/changes.ts';
 import { volumeSamples } from '../../../../../manager/reports/metrics/volume-samples.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { withEmptyStarts } from '../../../../../manager/controlapi/volumes/empty-start.ts';
+import { withEmptyStarts } from '../../../../../manager/volumes/api/empty-start.ts';
 import { planRestore } from '../../../../../manager/backups/volume-restore/restore-plan.ts';
 import { assignmentOf } from '../../../../../manager/agents/dispatcher/assignment.ts';
 import { StatusWriter } from '../../../../../manager/agents/dispatcher/status-writer.ts';
@@ -15,7 +15,7 @@ import {
 import { NodeAvailability } from '../../../../../proto/gen/specs.ts';
 import { admit } from '../../../../lib/manager/admission.ts';
 import { HomesRig, volumeSpec } from '../../../../lib/manager/homes-rig.ts';
-import { exportNode } from '../../../../../manager/controlapi/volumes/archive-plan.ts';
+import { exportNode } from '../../../../../manager/volumes/archives/archive-plan.ts';
 import { seedRefusal } from '../../../../../manager/volumes/rules/file-trees.ts';
 
 const gone = 'the data of volume data has vanished from n1';

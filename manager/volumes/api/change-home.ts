@@ -1,0 +1,204 @@
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { refused } from '../../../common/pure/errors.ts';
+import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
+import { CopyState } from '../../../proto/gen/objects.ts';
+import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
+import { beginSeries } from '../../backups/rules/backups.ts';
+import {
+  activeOperation,
+  failOperation,
+  readVolume,
+  withHomeFields,
+  volumesOfOperation,
+} from '../rules/changes.ts';
+import { copyOn, nodeName, nodeRef } from '../rules/copies.ts';
+import { isBound } from '../rules/mounts.ts';
+import { describeVolume, isHostPath } from '../rules/policy.ts';
+import { getsShippedFiles, holdsOnlyShipped } from '../rules/shipped-copies.ts';
+import { slotsBoundTo, volumeRow } from '../rules/users.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { findNode } from '../../controlapi/nodes/node.ts';
+import { submitChange, type Change } from '../../proposer/submit.ts';
+import { changedMeanwhile, checkAnswered, checkToken, checkUnchanged } from './checks.ts';
+import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
+import { isPairLost, refuseIfPairSurvives, setPlainHome } from '../../standby/rules/lost.ts';
+import { adoptableImages, adoptImage } from '../../standby/api/adopt-image.ts';
+import { missedFields, runsAfter } from '../../releases/missed-jobs.ts';
+import { isLeftover } from './remove-copies.ts';
+import { holdsData } from '../rules/vanished.ts';
+
+/** `from` is absent for an adoption. */
+type HomeRequest = VolumeRequest & { readonly from?: 'stale' | 'empty' };
+
+/** The node that is to become the home. */
+interface Target {
+  readonly survey: Survey;
+  readonly node: NodeRow;
+  readonly copy: VolumeCopyInfo | undefined;
+}
+
+/** Implements `VolumeApi.adopt` and `VolumeApi.recover`. No copy is changed: those that are given up become diverged. */
+export async function changeHome(
+  parts: VolumeParts,
+  context: RequestContext,
+  request: HomeRequest,
+): Promise<HomeChange> {
+  const { name, from } = request;
+  const node = findNode(parts.proposer.view, request.node);
+  if (from === undefined && adoptableImages(parts.proposer.view, name, node).length > 0) {
+    const adopted = await adoptImage(parts, context, request);
+    return { ...adopted, Tied: tiedElsewhere(parts.proposer.view, name, node) };
+  }
+  const survey = await surveyVolume(parts, { name, measure: true, also: node }, context.signal);
+  const { volume } = survey;
+  const target = { survey, node, copy: volume.Copies.find(({ NodeID }) => NodeID === node.id) };
+  refuseIfPairSurvives(parts.proposer.view, survey.row);
+  if (from !== undefined && !isPairLost(parts.proposer.view, survey.row)) checkLost(survey);
+  checkTarget(target);
+  checks[from ?? 'adopt'](target, parts.proposer.view);
+  const change = {
+    Volume: volume,
+    Token: checkToken(request, volume, volume.Copies),
+    NodeID: node.id,
+    Node: nodeName(node),
+    Tied: tiedElsewhere(parts.proposer.view, name, node),
+    Shipped: shippedPart(parts.proposer.view, survey),
+  };
+  if (!request.dryRun)
+    await submitChange(parts, context, (view) =>
+      homeChange(view, target, { from, wallMs: Math.floor(parts.wallMs()) }),
+    );
+  return change;
+}
+
+/** A home that merely does not respond may still run the service. */
+function checkLost(survey: Survey): void {
+  const { Name, Home } = survey.volume;
+  const what = describeVolume(Name);
+  if (Home === undefined)
+    throw refused(`${what} has no home to recover: choose a copy with "shoal volume adopt"`);
+  if (Home.State === 'down' || Home.State === 'removed') return;
+  const answer = survey.answers.get(Home.NodeID);
+  if (typeof answer === 'string')
+    throw refused(
+      `the home of ${what}, ${Home.Node}, is not down and may still run the service, but cannot be asked (${answer}): repair the node, or shut it down first`,
+    );
+  if (Home.State === 'ready')
+    throw refused(
+      `${what} is not lost: its home ${Home.Node} is up and has it. See "shoal volume move" and "shoal volume adopt"`,
+    );
+}
+
+function checkTarget({ survey, node, copy }: Target): void {
+  const [what, Node] = [describeVolume(survey.volume.Name), nodeName(node)];
+  checkAnswered(survey, { NodeID: node.id, Node });
+  if (activeOperation(survey.row)?.toNodeId === node.id)
+    throw refused(`a move or restore is filling ${what} on node ${Node}: wait for its end`);
+  if (copy?.Activity !== undefined && isLeftover(copy))
+    throw refused(`the copy of ${what} on node ${Node} is busy: ${copy.Activity.Text}`);
+  if (copy?.Container !== undefined)
+    throw refused(
+      `container ${copy.Container} on node ${Node} mounts ${what} and is not a task: stop it first`,
+    );
+}
+
+const checks: Readonly<
+  Record<'adopt' | 'stale' | 'empty', (target: Target, view: StoreView) => void>
+> = {
+  adopt: checkComplete,
+  stale: (target, view) => {
+    checkComplete(target);
+    const { survey, node, copy } = target;
+    if (copy?.State === 'stale') return;
+    const [name, Node] = [survey.volume.Name, nodeName(node)];
+    throw refused(
+      `the copy of ${describeVolume(name)} on node ${Node} is not stale, but has writes of its own: to use it, run "shoal volume adopt ${shellQuote(name)} ${nodeRef(view, node)}"`,
+    );
+  },
+  empty: ({ survey, node, copy }) => {
+    const [name, Node] = [survey.volume.Name, nodeName(node)];
+    if (copy === undefined && isHostPath(name))
+      throw refused(`node ${Node} has no directory ${name}: create it first`);
+    if (copy?.Empty === false)
+      throw refused(
+        `node ${Node} has a ${copy.State} copy of ${describeVolume(name)} that is not empty: choose another node, or remove the copy first`,
+      );
+  },
+};
+
+function checkComplete({ survey, node, copy }: Target): void {
+  const { Name, Copies } = survey.volume;
+  const [what, Node] = [describeVolume(Name), nodeName(node)];
+  if (copy === undefined) {
+    const others = Copies.map((each) => `${each.Node} (${each.State})`).join(', ') || 'none';
+    throw refused(`node ${Node} has no copy of ${what}; nodes that have one: ${others}`);
+  }
+  if (answeredCopy(survey, node.id)?.record?.state === CopyState.copyIncoming)
+    throw refused(
+      `the copy of ${what} on node ${Node} is incomplete, because a move or restore did not finish`,
+    );
+}
+
+function shippedPart(view: StoreView, { volume, row }: Survey): HomeChange['Shipped'] {
+  if (!getsShippedFiles(view, volume.Name)) return undefined;
+  return volume.Home?.State !== 'removed' && holdsOnlyShipped(view, row) ? 'only' : 'partly';
+}
+
+function tiedElsewhere(view: StoreView, name: string, node: NodeRow): readonly string[] {
+  const uses = slotsBoundTo(view, name).flatMap((slot) => slot.uses.filter(isBound));
+  return [...new Set(uses.map((use) => use.name))]
+    .filter((other) => other !== name)
+    .filter((other) => (volumeRow(view, other)?.home.nodeId ?? node.id) !== node.id)
+    .toSorted();
+}
+
+/** Ends an active operation on all of its volumes, because its runner works on them together. */
+function homeChange(
+  view: StoreView,
+  { survey, node, copy }: Target,
+  { from, wallMs }: { readonly from: HomeRequest['from']; readonly wallMs: number },
+): Change<void> {
+  checkUnchanged(view, survey);
+  refuseIfPairSurvives(view, survey.row);
+  const name = survey.volume.Name;
+  // A prune may be about to remove a stale copy. If it does so later, the data must count as vanished.
+  const isStale = copy?.State === 'stale' && !copy.Empty;
+  if (isStale && volumeRow(view, name)?.placementVersion !== survey.row?.placementVersion)
+    throw changedMeanwhile(name);
+  const hadData = isStale && holdsData(copyOn(node, name));
+  const verb = from === undefined ? 'adopt' : 'recover';
+  const nowMs = Math.max(view.clusterMs, wallMs);
+  const active = activeOperation(volumeRow(view, name));
+  const cancelled = active ? volumesOfOperation(view, active.id) : [];
+  const failures = cancelled.flatMap((row) =>
+    // `setPlainHome` raises this volume's generation itself, so only the operation's op is needed.
+    failOperation(
+      row,
+      { code: 'cancelled', error: `cancelled by "shoal volume ${verb} ${shellQuote(name)}"` },
+      nowMs,
+    ).slice(0, row.id === name ? 1 : undefined),
+  );
+  const source = { stale: ', from its stale copy', empty: ', empty', adopt: '' }[from ?? 'adopt'];
+  const names = new Set([name, ...cancelled.map(({ id }) => id)]);
+  const home = setPlainHome(view, name, findNode(view, node.id), nowMs);
+  const dataMs = from === 'stale' ? (survey.row?.home.sinceMs ?? 0) : 0;
+  const series = beginSeries(view, name, nowMs);
+  return {
+    reason: reasonWith(`volume ${verb}`, `${name} on ${nodeName(node)}${source}`),
+    reads: [...[...names].flatMap((each) => readVolume(view, each)), ...series.reads],
+    claims: [],
+    ops: [
+      ...failures,
+      withHomeFields(home, {
+        hadData,
+        ...(from && missedFields(view, name, runsAfter(view, name, dataMs), nowMs)),
+      }),
+      ...series.ops,
+    ],
+    result: undefined,
+    needsFreshView: true,
+  };
+}

@@ -1,0 +1,53 @@
+import { stepText, whyForbidden } from '../../../common/pure/volumes/database-versions.ts';
+import { attempt, isShoalError, refused } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { UpdateState } from '../../../proto/gen/objects.ts';
+import { deadlines } from '../../deadlines.ts';
+import { dataOfSpec } from '../../releases/data-record.ts';
+import { changesImage, databaseData } from '../../releases/database-changes.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
+import { shortName, stackOf } from '../../specs/stack.ts';
+import { findStep } from '../../controlapi/stacks/find-step.ts';
+import type { Nodes } from '../../controlapi/stacks/local-images.ts';
+import {
+  admitService,
+  type AdmissionParts,
+  type ServiceRequest,
+} from '../../controlapi/services/admission.ts';
+import { findService } from '../../controlapi/services/service.ts';
+
+/** Refuses a database's one-way step outside a release, unless `answers` accepts it. @throws ShoalError */
+export async function checkVersionStep(
+  nodes: Nodes,
+  request: Extract<ServiceRequest, { kind: 'update' | 'rollback' }>,
+  parts: AdmissionParts,
+  answers: readonly string[],
+): Promise<void> {
+  const { view } = nodes;
+  const row = attempt(() => findService(view, request.ref));
+  const record = isShoalError(row) ? [] : dataOfSpec(view, row.current.spec);
+  // The caller reports why a change is not admitted.
+  const change = record.length > 0 && attempt(() => admitService(view, request, parts));
+  if (!change || isShoalError(change) || isShoalError(row)) return;
+  const { spec } = change;
+  const isRollback = request.kind === 'rollback';
+  const state = row.lifecycle?.updateState;
+  // The way out of an unfinished update asks nothing.
+  if (isRollback && (state === UpdateState.updating || state === UpdateState.paused)) return;
+  const data = databaseData(view, record, spec);
+  if (!data || !changesImage(view, data)) return;
+  const stack = stackOf(spec);
+  const { step, unpulled } = await findStep(nodes, stack, data, {
+    limitMs: deadlines.formerImageMs,
+  });
+  const id = `major/${shortName(stack, spec)}`;
+  const forbidden = step && whyForbidden(step);
+  if (forbidden) throw refused(forbidden);
+  const text = step ? stepText(spec.name, step) : unpulled;
+  if (text === undefined || answers.includes(id)) return;
+  const verb = isRollback ? 'rollback' : `update --image ${shellQuote(imageOf(spec))}`;
+  const how = isRollback ? 'run' : 'run this with your other options';
+  throw refused(
+    `${text} If you are sure, ${how}: shoal service ${verb} --accept ${shellQuote(id)} ${spec.name}`,
+  );
+}
