@@ -1,5 +1,5 @@
 import { addImportVerbs } from './commands/import/options.ts';
-import { addStackVerbs } from './commands/stack/options.ts';
+import { addStackVerbs } from './commands/stacks/options.ts';
 import { Command, CommanderError, Option } from 'commander';
 
 import { packageCommit, packageVersion } from '../common/platform/package-version.ts';

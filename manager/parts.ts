@@ -21,7 +21,7 @@ import type { Transports } from './reports/notify/port.ts';
 import type { ImageFetches } from './orchestrator/update/image-needs.ts';
 import type { TrafficSource } from './orchestrator/update/update-watch.ts';
 import type { Decider } from './store/decider.ts';
-import type { TreeArchives } from './trees/tree-archives.ts';
+import type { TreeArchives } from './stacks/files/tree-archives.ts';
 
 /** The ports and settings that a manager is given. */
 export interface ManagerParts extends DaemonFacts {

@@ -1,7 +1,7 @@
 // A service's spec in the terms of its Compose file.
 import { filesLabel } from '../../common/pure/labels.ts';
 import { pathVolumeStem } from '../../common/pure/volumes/path-volumes.ts';
-import { parseTreeReferences } from '../../common/pure/tree-mounts.ts';
+import { parseTreeReferences } from '../../common/pure/stacks/tree-mounts.ts';
 import type { Mount, ServiceSpec } from '../../proto/http/docker-specs.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import type { FieldChange } from '../../proto/http/service-changes.ts';

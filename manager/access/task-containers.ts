@@ -15,7 +15,7 @@ import { taskView } from '../controlapi/tasks/task-view.ts';
 import { taskName } from '../controlapi/tasks/task.ts';
 import { isUp, shownState } from '../store/task-state.ts';
 import { awaitsRestart } from '../specs/exits.ts';
-import { isKeptStopped } from '../specs/stopped.ts';
+import { isKeptStopped } from '../stacks/rules/stopped.ts';
 import type { StackScope } from '../../common/pure/access/stack-scope.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { viewFor } from './scope/scoped-view.ts';

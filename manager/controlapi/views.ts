@@ -13,7 +13,7 @@ import { shownStatus } from '../store/node-status.ts';
 import { previousRevision } from '../specs/previous-revision.ts';
 import { cronOf } from '../specs/cron-labels.ts';
 import { latestRun } from '../specs/job.ts';
-import { isBarred } from '../specs/stack-copy.ts';
+import { isBarred } from '../stacks/rules/stack-copy.ts';
 import { isLive, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 

@@ -1,5 +1,5 @@
 import { RouteTls } from '../../proto/gen/specs.ts';
-import { keptSpecs } from '../specs/stack.ts';
+import { keptSpecs } from '../stacks/rules/stack.ts';
 import type { StoreView } from '../store/view.ts';
 import { hostId, stateOf } from './records.ts';
 import type { SecretCertificate, SecretCertificates } from './secret-certificate.ts';

@@ -4,7 +4,7 @@ import { RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { servedRoutes } from '../specs/routes.ts';
 import type { StoreView } from '../store/view.ts';
-import { affectsRoutes, reservedRoutes } from '../releases/reserved-routes.ts';
+import { affectsRoutes, reservedRoutes } from '../stacks/release/rules/reserved-routes.ts';
 
 /** Where the certificate of a host comes from. */
 export type CertificateSource = Pick<HttpRoute, 'tls' | 'tlsSecret'>;

@@ -15,9 +15,9 @@ import { slotsBoundTo, tasksMounting } from '../volumes/rules/users.ts';
 import { nodeLoss } from './course.ts';
 import { restartsInPlace } from './in-place.ts';
 import { healthOf } from './node-health.ts';
-import { servicesWithNewHold } from '../specs/data-hold.ts';
+import { servicesWithNewHold } from '../stacks/rules/data-hold.ts';
 import { isPatientDrain } from '../specs/reboot.ts';
-import { activeRelease } from '../specs/stack.ts';
+import { activeRelease } from '../stacks/rules/stack.ts';
 
 /** The tasks whose course the event may have changed, apart from those of `tasksRegroupedBy`. */
 export function tasksAffectedBy(view: StoreView, event: StoreEvent): readonly TaskRow[] {

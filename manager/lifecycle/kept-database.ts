@@ -3,7 +3,7 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../common/pure/ids.ts';
 import { Table, type NodeDescription } from '../../proto/gen/objects.ts';
 import { riskId } from '../../proto/http/risks.ts';
-import { deployedStack } from '../specs/deployed.ts';
+import { deployedStack } from '../stacks/rules/deployed.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isLive, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';

@@ -22,7 +22,7 @@ import { nodeLoss } from './course.ts';
 import { keptDatabase } from './kept-database.ts';
 import { tieOf } from './tie.ts';
 import { mustStayUp } from '../specs/serving.ts';
-import { isDeployed } from '../specs/deployed.ts';
+import { isDeployed } from '../stacks/rules/deployed.ts';
 import { isJobSpec } from '../store/job.ts';
 
 /**

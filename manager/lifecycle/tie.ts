@@ -10,8 +10,8 @@ import { cannotLeave, keepsVolumes } from '../volumes/rules/holds.ts';
 import { isBound, needsHome, usesOfTask } from '../volumes/rules/mounts.ts';
 import { hasUnrecordedVolumes } from '../volumes/rules/slots.ts';
 import { isFenced } from '../standby/rules/fenced.ts';
-import { isHeldByReturn, stopsStack } from '../specs/data-hold.ts';
-import { deployedStack } from '../specs/deployed.ts';
+import { isHeldByReturn, stopsStack } from '../stacks/rules/data-hold.ts';
+import { deployedStack } from '../stacks/rules/deployed.ts';
 
 /** Host paths that hold sockets and devices, and no data. */
 const systemPaths = /^\/(?:var\/run|run|proc|sys|dev)(?:\/|$)/;

@@ -10,7 +10,7 @@ import { usesOfTask } from '../volumes/rules/mounts.ts';
 import { courseOf } from './course.ts';
 import { describeImpairment, isStalled } from './node-health.ts';
 import { tieOf } from './tie.ts';
-import { isDeployed } from '../specs/deployed.ts';
+import { isDeployed } from '../stacks/rules/deployed.ts';
 import { isDown } from '../store/node-status.ts';
 
 /** How often a waiting update checks the node again. */

@@ -8,7 +8,7 @@ import {
   isMember,
   servicesOfStack,
   tasksOfRemoved,
-} from '../specs/stack.ts';
+} from '../stacks/rules/stack.ts';
 import { isDown } from '../store/node-status.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';

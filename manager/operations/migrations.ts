@@ -3,7 +3,7 @@ import { type Release, StepState, Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { hasJobCompleted } from '../specs/job.ts';
-import { isChanged, isMember, partsOf, serviceOfPart } from '../specs/stack.ts';
+import { isChanged, isMember, partsOf, serviceOfPart } from '../stacks/rules/stack.ts';
 import { isJobSpec } from '../store/job.ts';
 import { type PartRow, stackKey } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';

@@ -3,7 +3,7 @@ import { asId } from '../../common/pure/ids.ts';
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
-import { readReleases, stackOf } from '../specs/stack.ts';
+import { readReleases, stackOf } from '../stacks/rules/stack.ts';
 import { serviceBucket, servicesBucket } from '../store/buckets.ts';
 import { readBucket, homeOf, readOf } from '../store/ops.ts';
 import { stackKey } from '../store/tables/stacks.ts';

@@ -3,7 +3,7 @@ import { asId } from '../../common/pure/ids.ts';
 import { type Release, ReleaseState, Table } from '../../proto/gen/objects.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { type Hold, placementHold } from '../specs/dependencies.ts';
-import { deployedStack, isDeployed } from '../specs/deployed.ts';
+import { deployedStack, isDeployed } from '../stacks/rules/deployed.ts';
 import { isPatientDrain } from '../specs/reboot.ts';
 import { isSameVersion } from '../specs/same-container.ts';
 import {
@@ -12,7 +12,7 @@ import {
   partsOf,
   servicesOfStack,
   stackOf,
-} from '../specs/stack.ts';
+} from '../stacks/rules/stack.ts';
 import type { ServiceRow, SpecRevisionRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';

@@ -9,12 +9,18 @@ import {
   type JobRun,
 } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { runtimeDependencies } from '../specs/compose-dependencies.ts';
+import { runtimeDependencies } from '../stacks/rules/compose-dependencies.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
-import { isHeldByData } from '../specs/data-hold.ts';
-import { isDeployed } from '../specs/deployed.ts';
+import { isHeldByData } from '../stacks/rules/data-hold.ts';
+import { isDeployed } from '../stacks/rules/deployed.ts';
 import { isSameVersion } from '../specs/same-container.ts';
-import { isChanged, partsOf, serviceOfPart, servicesOfStack, stackOf } from '../specs/stack.ts';
+import {
+  isChanged,
+  partsOf,
+  serviceOfPart,
+  servicesOfStack,
+  stackOf,
+} from '../stacks/rules/stack.ts';
 import { isActiveRun, isJobSpec } from '../store/job.ts';
 import { isDown, nodeIs } from '../store/node-status.ts';
 import { isStopped } from '../store/replicas.ts';

@@ -17,7 +17,7 @@ import {
 import { findNetwork } from '../controlapi/networks/network.ts';
 import { type Change, submitAnyway, submitChange, type SubmitParts } from '../proposer/submit.ts';
 import { nodeNetworkOf } from '../agents/dispatcher/assignment.ts';
-import { activeRelease, servicesOfStack } from '../specs/stack.ts';
+import { activeRelease, servicesOfStack } from '../stacks/rules/stack.ts';
 import type { AttachmentRow } from '../store/tables/attachments.ts';
 import type { StoreView } from '../store/view.ts';
 

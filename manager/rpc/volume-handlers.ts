@@ -1,5 +1,5 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import { expendableOn } from '../releases/checkpoints/retention.ts';
+import { expendableOn } from '../stacks/checkpoints/rules/retention.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import { volumeHomesHandlers } from '../../proto/rpc/volumes.ts';
 import { submitAnyway, type SubmitParts } from '../proposer/submit.ts';

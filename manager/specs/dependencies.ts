@@ -14,7 +14,7 @@ import { hasRestoreGaps, lostImage } from '../images/rules/lost-image.ts';
 import { whyNotRehearsed } from './rehearsal-mounts.ts';
 import { isSameContainer, isSameVersion } from './same-container.ts';
 import { isServing, servesTraffic } from './serving.ts';
-import { isHeldByData, isHeldByReturn, servicesWithNewHold } from './data-hold.ts';
+import { isHeldByData, isHeldByReturn, servicesWithNewHold } from '../stacks/rules/data-hold.ts';
 
 /** Why a service may not start new tasks yet. */
 export interface Hold {

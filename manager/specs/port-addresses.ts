@@ -11,8 +11,8 @@ import {
 import { portProtocolName, type PortConfig, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { StoreView } from '../store/view.ts';
-import { isClosedCopy } from './stack-copy.ts';
-import { stackOf } from './stack.ts';
+import { isClosedCopy } from '../stacks/rules/stack-copy.ts';
+import { stackOf } from '../stacks/rules/stack.ts';
 
 const label = ComposeLabel.portAddresses;
 

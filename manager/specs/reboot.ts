@@ -7,7 +7,7 @@ import { isDown } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { SecretRow } from '../store/tables/secrets.ts';
 import type { StoreView } from '../store/view.ts';
-import { stackOf } from './stack.ts';
+import { stackOf } from '../stacks/rules/stack.ts';
 
 export function asksForReboot({ availability, labels }: NodeSpec): boolean {
   const value = labels.get(keepVolumesLabel)?.trim().toLowerCase();

@@ -15,7 +15,7 @@ import { asId } from '../../common/pure/ids.ts';
 import { restrictsAccess, routesOf } from '../../common/pure/service-routes.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
-import { isClosedCopy } from './stack-copy.ts';
+import { isClosedCopy } from '../stacks/rules/stack-copy.ts';
 
 type Routes = readonly HttpRoute[];
 

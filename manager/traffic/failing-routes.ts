@@ -1,6 +1,6 @@
 import { asId, type ServiceId } from '../../common/pure/ids.ts';
 import type { VersionTraffic } from '../../proto/gen/traffic.ts';
-import { deployedStack } from '../specs/deployed.ts';
+import { deployedStack } from '../stacks/rules/deployed.ts';
 import { upSinceMs } from '../specs/exits.ts';
 import { isServing } from '../specs/serving.ts';
 import type { StoreView } from '../store/view.ts';

@@ -13,7 +13,7 @@ import { careForPairs } from '../standby/jobs/care-job.ts';
 import { keepStandbyImages } from '../images/placement/standby-images.ts';
 import { verifyPairs } from '../standby/jobs/verify-job.ts';
 import { withSwaps } from '../standby/jobs/swap-runner.ts';
-import { withDataRollbacks } from './backup/rollback-runner.ts';
+import { withDataRollbacks } from '../stacks/rollback/rollback-runner.ts';
 import { LeaderWriter } from '../leader/leader-writer.ts';
 
 export interface ClusterVolumesParts

@@ -44,7 +44,7 @@ import { isLeaving } from '../standby/rules/conversions.ts';
 import { activeStandby } from '../standby/rules/pairs.ts';
 import { setPlainHome } from '../standby/rules/lost.ts';
 import { runStep } from '../leader/node-step.ts';
-import { missedFields, runsUndoneBy } from '../releases/missed-jobs.ts';
+import { missedFields, runsUndoneBy } from '../stacks/data/rules/missed-jobs.ts';
 import { nodeIs } from '../store/node-status.ts';
 import { givesUpAtMs, turnChange } from './placement/turn.ts';
 

@@ -25,7 +25,7 @@ import type { ClusterNet } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import { NodeLogCipher } from '../../manager/consensus/thread/node-cipher.ts';
-import { TreeArchives } from '../../manager/trees/tree-archives.ts';
+import { TreeArchives } from '../../manager/stacks/files/tree-archives.ts';
 
 /** How long a leader that shuts down waits for the leadership transfer. */
 export const leaderHandOverMs = 2000;

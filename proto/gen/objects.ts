@@ -13772,7 +13772,7 @@ export function readContainerExit(reader: Reader): ContainerExit {
   return value;
 }
 
-/** An uploaded file tree (common/pure/file-tree.ts). Its content is on the managers' disks, not in the store. */
+/** An uploaded file tree (common/pure/stacks/file-tree.ts). Its content is on the managers' disks, not in the store. */
 export interface FileTree {
   /** The SHA-256 of its archive, in hex. */
   readonly id: string;

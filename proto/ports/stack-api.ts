@@ -9,7 +9,7 @@ import type { RequestContext } from '../../common/ports/api-call.ts';
 import type { SecretInput } from './secret-api.ts';
 import type { CommandRequest, CommandStart } from '../http/stack-commands.ts';
 import type { ServiceVariables } from '../http/variables.ts';
-import type { CheckpointLimits } from '../../common/pure/checkpoint-limits.ts';
+import type { CheckpointLimits } from '../../common/pure/stacks/checkpoint-limits.ts';
 import type { CheckpointMode } from '../http/checkpoints.ts';
 
 export interface ProjectService {

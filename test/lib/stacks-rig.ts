@@ -2,14 +2,14 @@ import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 
 import { ShoalError } from '../../common/pure/errors.ts';
-import { encodeTree } from '../../common/pure/file-tree.ts';
+import { encodeTree } from '../../common/pure/stacks/file-tree.ts';
 import { ControlApi } from '../../manager/controlapi/control-api.ts';
 import { clusterEvents } from '../../manager/controlapi/events/cluster-events.ts';
 import { taskName } from '../../manager/controlapi/tasks/task.ts';
-import { stackOf } from '../../manager/specs/stack.ts';
+import { stackOf } from '../../manager/stacks/rules/stack.ts';
 import { createOp, take } from '../../manager/store/ops.ts';
 import { PendingView } from '../../manager/store/pending-view.ts';
-import { TreeKeeper } from '../../manager/trees/tree-keeper.ts';
+import { TreeKeeper } from '../../manager/stacks/files/tree-keeper.ts';
 import { joinExecId } from '../../node/httpapi/containers/exec-id.ts';
 import {
   decodeContainerRequest,

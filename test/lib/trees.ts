@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 
-import { encodeTree, type TreeEntry } from '../../common/pure/file-tree.ts';
-import { chunkId, chunksOf } from '../../common/pure/tree-patch.ts';
+import { encodeTree, type TreeEntry } from '../../common/pure/stacks/file-tree.ts';
+import { chunkId, chunksOf } from '../../common/pure/stacks/tree-patch.ts';
 
 /** The text of one file, or the texts of a directory's files by path. A text `-> TARGET` is a link. */
 export type Files = string | Readonly<Record<string, string>>;

@@ -1,7 +1,7 @@
 /** Simulates a database's one-way step that fails, while the leader may stop at a phase of the way back. */
 import { expect, test } from 'vitest';
 
-import { activeRelease } from '../../manager/specs/stack.ts';
+import { activeRelease } from '../../manager/stacks/rules/stack.ts';
 import { ReleaseState, ReturnPhase, Table } from '../../proto/gen/objects.ts';
 import { SimApi } from './compose/api.ts';
 import { runShoal } from './compose/shoal.ts';

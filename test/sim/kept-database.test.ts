@@ -1,7 +1,7 @@
 /** Simulates a failed release with a database's one-way step, whose leader stops at a moment that the seed chooses. */
 import { expect, test } from 'vitest';
 
-import { activeRelease } from '../../manager/specs/stack.ts';
+import { activeRelease } from '../../manager/stacks/rules/stack.ts';
 import { ReleaseState, Table } from '../../proto/gen/objects.ts';
 import { SimApi } from './compose/api.ts';
 import { runShoal } from './compose/shoal.ts';

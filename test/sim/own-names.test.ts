@@ -1,7 +1,7 @@
 /** Simulates two projects that each have a `redis` on a shared network, and checks every state of every node's DNS zone. */
 import { expect, test } from 'vitest';
 
-import { stackOf } from '../../manager/specs/stack.ts';
+import { stackOf } from '../../manager/stacks/rules/stack.ts';
 import { SimApi } from './compose/api.ts';
 import { runShoal } from './compose/shoal.ts';
 import { calmOptions } from './runner/options.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 
 import { questionTexts as questions } from '../../cli/commands/help/render/question-texts.ts';
-import { askQuestions } from '../../cli/commands/stack/questions.ts';
+import { askQuestions } from '../../cli/commands/stacks/questions.ts';
 import { questionKinds } from '../../proto/http/plan-questions.ts';
 import { readText, sourceFiles } from './repository.ts';
 

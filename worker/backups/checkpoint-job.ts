@@ -1,7 +1,7 @@
 // A node's part of a checkpoint. `CheckpointJob` describes the exchange with the leader.
 import type { Work } from '../../common/ports/disk-room.ts';
 import type { ByteStream } from '../../common/ports/streams.ts';
-import { checkpointLimits } from '../../common/pure/checkpoint-limits.ts';
+import { checkpointLimits } from '../../common/pure/stacks/checkpoint-limits.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { awaitWithin } from '../../common/run/deadline.ts';

@@ -40,7 +40,7 @@ import { bounded, describeCopies } from './inventory.ts';
 import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.ts';
 import { SlowWalks, walkKey } from './slow-walks.ts';
 import { isHostPath, isTaskOf, mounts } from './users.ts';
-import { previewLabel } from '../../common/pure/previews.ts';
+import { previewLabel } from '../../common/pure/stacks/previews.ts';
 import { unlessCode } from '../../common/run/failures.ts';
 import type { NodePairs } from './node-pairs.ts';
 import type { LogKeeper } from '../../common/ports/log-keeper.ts';

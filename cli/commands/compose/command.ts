@@ -7,7 +7,7 @@ import { CliError, type CommandContext } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import { askList, listNodes, listTasks } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
-import { interruptionNote } from '../stack/remove.ts';
+import { interruptionNote } from '../stacks/remove.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { awaitStop } from './await-stop.ts';
 import type { FoundStack, StackService } from './find-stack.ts';

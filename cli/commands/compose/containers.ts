@@ -4,7 +4,7 @@ import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
 import { apiPath, listTasks } from '../resources.ts';
 import { parseCount } from '../service/spec/quantities.ts';
-import type { DeployArgs } from '../stack/deploy.ts';
+import type { DeployArgs } from '../stacks/deploy.ts';
 import { type ExecFlags, runExec } from '../task/exec.ts';
 import { findStack, type ProjectArgs, serviceOf } from './find-stack.ts';
 import { containerName } from './inspect.ts';

@@ -1,5 +1,5 @@
 // The deployed services that a verb changes.
-import { isSameRemote } from '../../../common/pure/git-remote.ts';
+import { isSameRemote } from '../../../common/pure/stacks/git-remote.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { loadName } from '../../compose/load/load.ts';

@@ -9,7 +9,7 @@ import { printable } from '../../render/text.ts';
 import type { TaskView } from '../../render/views.ts';
 import { type CommandContext, usageError } from '../context.ts';
 import { apiPath, askList, listServices, listTasks, unlessNotFound } from '../resources.ts';
-import { removeKeptLogs, runStackRm, type StackRmFlags } from '../stack/remove.ts';
+import { removeKeptLogs, runStackRm, type StackRmFlags } from '../stacks/remove.ts';
 import { awaitStop } from './await-stop.ts';
 import { type ChangeArgs, findOwnStack } from './deployed.ts';
 import { deployedOf } from './find-stack.ts';

@@ -2,8 +2,8 @@ import type { DeployRequest } from '../../../proto/http/stacks.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
-import { awaitEnd } from '../stack/follow.ts';
-import { checkpointText } from '../stack/render/checkpoints.ts';
+import { awaitEnd } from '../stacks/follow.ts';
+import { checkpointText } from '../stacks/render/checkpoints.ts';
 
 /** Takes the checkpoint of `compose run --checkpoint`. @throws CliError if the command must not run */
 export async function checkpointFirst(

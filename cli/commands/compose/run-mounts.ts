@@ -8,7 +8,7 @@ import { parseMount } from '../../compose/load/short-forms.ts';
 import type { ComposeMount } from '../../compose/model.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
-import type { PreparedProject } from '../stack/project.ts';
+import type { PreparedProject } from '../stacks/project.ts';
 
 interface Addition {
   readonly service: string;

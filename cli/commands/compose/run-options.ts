@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 
-import { addLoginOption } from '../stack/image-options.ts';
+import { addLoginOption } from '../stacks/image-options.ts';
 import type { RunFlags } from './run.ts';
 import {
   acceptOption,
@@ -55,7 +55,7 @@ export function addRunVerb(compose: Command, run: RunBody): void {
     .passThroughOptions()
     .action(async (service: string, words: string[], flags: RunFlags) => {
       const { runOneOff } = await import('./run.ts');
-      const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
+      const { projectDisk: disk } = await import('../stacks/platform/project-disk.ts');
       const { archiveHost } = await import('../volumes/platform/archive-host.ts');
       const { dockerHost } = await import('../../platform/docker-host.ts');
       const ports = { disk, archives: archiveHost, docker: dockerHost() };

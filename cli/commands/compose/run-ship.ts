@@ -5,14 +5,14 @@ import type { ComposeProject } from '../../compose/load/load.ts';
 import { textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
 import type { CommandContext } from '../context.ts';
-import { buildAndPlan } from '../stack/build-and-plan.ts';
-import { acceptAndUpload, type DeployArgs } from '../stack/deploy.ts';
-import { ProjectImages } from '../stack/images.ts';
-import type { PreparedProject } from '../stack/project.ts';
-import { SnapshotOffer } from '../stack/snapshot-offer.ts';
-import { preferredNodes } from '../stack/preferred-nodes.ts';
-import { withLogins } from '../stack/registry-auth.ts';
-import { noteText } from '../stack/render/stacks.ts';
+import { buildAndPlan } from '../stacks/build-and-plan.ts';
+import { acceptAndUpload, type DeployArgs } from '../stacks/deploy.ts';
+import { ProjectImages } from '../stacks/images.ts';
+import type { PreparedProject } from '../stacks/project.ts';
+import { SnapshotOffer } from '../stacks/snapshot-offer.ts';
+import { preferredNodes } from '../stacks/preferred-nodes.ts';
+import { withLogins } from '../stacks/registry-auth.ts';
+import { noteText } from '../stacks/render/stacks.ts';
 import { withdrawnImages } from './run-withdrawn.ts';
 
 interface Shipment extends Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {

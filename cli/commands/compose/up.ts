@@ -3,7 +3,7 @@ import { loadCompose } from '../../compose/load/load.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
 import { runStackLogs } from '../logs/logs.ts';
-import { type DeployArgs, runDeploy } from '../stack/deploy.ts';
+import { type DeployArgs, runDeploy } from '../stacks/deploy.ts';
 import type { ChangeArgs } from './deployed.ts';
 import { getStack, type ProjectArgs } from './find-stack.ts';
 import { listTasks } from '../resources.ts';

@@ -12,7 +12,7 @@ import {
   yesOption,
 } from '../../verbs.ts';
 import type { CommandContext } from '../context.ts';
-import type { StackRmFlags } from '../stack/remove.ts';
+import type { StackRmFlags } from '../stacks/remove.ts';
 import type { ComposeExecFlags } from './containers.ts';
 import type { ChangeArgs } from './deployed.ts';
 import type { ProjectArgs } from './find-stack.ts';
@@ -20,7 +20,7 @@ import type { BuildFlags, PullFlags } from './images.ts';
 import type { ListFlags, LogsFlags, PsFlags } from './inspect.ts';
 import type { StopFlags } from './lifecycle.ts';
 import type { UpFlags } from './up.ts';
-import { addImageOptions } from '../stack/image-options.ts';
+import { addImageOptions } from '../stacks/image-options.ts';
 import { inProjectFolder, runOnProject } from './runner-options.ts';
 
 type Verb<Args> = (context: CommandContext, args: Args, signal: AbortSignal) => Promise<void>;
@@ -48,7 +48,7 @@ class Runner {
     verb: Verb<ChangeArgs & More>,
     more: More,
   ): Promise<void> {
-    const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
+    const { projectDisk: disk } = await import('../stacks/platform/project-disk.ts');
     const { asComposeFailure } = await import('./up.ts');
     await this.read(verb, { disk, ...more }).catch(asComposeFailure);
   }
@@ -230,7 +230,7 @@ function addContainerVerbs(compose: Command, runner: Runner): void {
     .option('--index <number>', 'the replica; else from the first, or to all')
     .action(async (source: string, target: string, flags: { index?: string }) => {
       const { copyHost: files } = await import('./platform/copy-host.ts');
-      const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
+      const { projectDisk: disk } = await import('../stacks/platform/project-disk.ts');
       const { archiveHost: archives } = await import('../volumes/platform/archive-host.ts');
       const { dockerHost } = await import('../../platform/docker-host.ts');
       await runner.read((await import('./containers.ts')).runComposeCp, {

@@ -3,7 +3,7 @@ import {
   checkVariableName,
   checkVariables,
   variableBytesMax,
-} from '../../../common/pure/variables.ts';
+} from '../../../common/pure/stacks/variables.ts';
 import type { StackVariables, VariableChange } from '../../../proto/http/variables.ts';
 import { dotenvLine } from '../../compose/load/dotenv.ts';
 import { loadDotenv, loadName, localVariables } from '../../compose/load/load.ts';

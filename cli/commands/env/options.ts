@@ -24,7 +24,7 @@ export function addEnvVerbs(program: Command, { run, lazy }: VerbPorts): void {
       .action(async () => {
         const body = (await import('./env.ts'))[verb];
         const { composeHost } = await import('../compose/platform/compose-host.ts');
-        const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
+        const { projectDisk: disk } = await import('../stacks/platform/project-disk.ts');
         const flags = command.opts();
         const args = { options: flags, flags, words: command.args, host: composeHost(), disk };
         const { reachEnvCluster } = await import('./cluster.ts');

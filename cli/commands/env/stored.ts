@@ -1,5 +1,5 @@
 // Gives the Compose loader the variables that the cluster stores.
-import { isSetName } from '../../../common/pure/variables.ts';
+import { isSetName } from '../../../common/pure/stacks/variables.ts';
 import { loadName, missingVariables } from '../../compose/load/load.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
 import { getStack, type ProjectArgs } from '../compose/find-stack.ts';

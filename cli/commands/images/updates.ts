@@ -6,9 +6,9 @@ import { renderList } from '../../render/format.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
-import { adviseOnLostStart, awaitSchedule, followRelease } from '../stack/follow.ts';
-import { acceptPlan, printPlan, timeoutSeconds, type ReleaseFlags } from '../stack/plan.ts';
-import { renderPlan } from '../stack/render/stacks.ts';
+import { adviseOnLostStart, awaitSchedule, followRelease } from '../stacks/follow.ts';
+import { acceptPlan, printPlan, timeoutSeconds, type ReleaseFlags } from '../stacks/plan.ts';
+import { renderPlan } from '../stacks/render/stacks.ts';
 
 export interface OutdatedFlags {
   readonly json?: boolean;

@@ -1,5 +1,5 @@
 import { invalid } from '../../../common/pure/errors.ts';
-import { isFinderFile } from '../../../common/pure/finder-files.ts';
+import { isFinderFile } from '../../../common/pure/stacks/finder-files.ts';
 import type { ProjectDisk } from './disk.ts';
 
 /** Stands for the remembered class of data whose upload the cluster has lost before a volume got it. */

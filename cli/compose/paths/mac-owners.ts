@@ -1,5 +1,5 @@
 // Docker on a Mac lets every user of a container use a mounted file, whatever its owner and mode. Linux does not.
-import { isFinderFile } from '../../../common/pure/finder-files.ts';
+import { isFinderFile } from '../../../common/pure/stacks/finder-files.ts';
 import type { FileStatus, ProjectDisk } from './disk.ts';
 import type { PathScope } from './memory.ts';
 import type { Use } from './uses.ts';

@@ -1,5 +1,5 @@
 // A path inside another mounted path has its own volume, which the services of the outer path mount too.
-import { cleanTarget } from '../../../common/pure/tree-mounts.ts';
+import { cleanTarget } from '../../../common/pure/stacks/tree-mounts.ts';
 import type { ComposeModel, ComposeService } from '../model.ts';
 import { isWithin } from './disk.ts';
 import { findDatabase } from './find-database.ts';

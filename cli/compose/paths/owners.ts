@@ -1,6 +1,6 @@
 // Which owners a project's files have on the cluster.
 import { defaultOwnership, formatOwnership } from '../../../common/pure/volumes/mount-owners.ts';
-import { isFinderFile } from '../../../common/pure/finder-files.ts';
+import { isFinderFile } from '../../../common/pure/stacks/finder-files.ts';
 import type { ProjectDisk } from './disk.ts';
 import { usableStatus } from './mac-owners.ts';
 import type { PathScope } from './memory.ts';

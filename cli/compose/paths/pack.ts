@@ -5,7 +5,7 @@ import {
   maxTreeBytes,
   maxTreeEntries,
   type TreeEntry,
-} from '../../../common/pure/file-tree.ts';
+} from '../../../common/pure/stacks/file-tree.ts';
 import type { FileStatus, ProjectDisk } from './disk.ts';
 
 export interface PackedTree {

@@ -3,7 +3,7 @@ import {
   isHiddenFromTraefik,
   proxiesAskedFor,
   type ProxyKind,
-} from '../../../common/pure/proxy-marks.ts';
+} from '../../../common/pure/stacks/proxy-marks.ts';
 import type { ComposeModel, ComposeService } from '../model.ts';
 import { configTexts } from './config-texts.ts';
 import type { ProjectFacts } from './scope.ts';

@@ -1,4 +1,4 @@
-import { checkpointSecondsMax } from '../../../common/pure/checkpoint-limits.ts';
+import { checkpointSecondsMax } from '../../../common/pure/stacks/checkpoint-limits.ts';
 import { parseDuration } from '../../../common/pure/duration.ts';
 import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
 import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-request.ts';

@@ -18,7 +18,7 @@ import type {
 import { imageIdentitySinceMinor } from '../../pure/images/image-reference.ts';
 import { isOlder } from '../../pure/engine-versions.ts';
 import { listOf, mapOf, member, numberOf, textMapOf, textOf, textsOf } from './parse.ts';
-import { isHiddenFromTraefik, proxiesAskedFor } from '../../pure/proxy-marks.ts';
+import { isHiddenFromTraefik, proxiesAskedFor } from '../../pure/stacks/proxy-marks.ts';
 import { majorVersionIn } from '../../pure/volumes/database-versions.ts';
 import { pgdataIn } from '../../pure/volumes/databases.ts';
 

@@ -1,6 +1,6 @@
 // The label `shoal.files.owners`, which gives empty volumes an owner and a mode.
 import { labelValueError, ownersLabel } from '../labels.ts';
-import { cleanTarget } from '../tree-mounts.ts';
+import { cleanTarget } from '../stacks/tree-mounts.ts';
 
 export interface Ownership {
   readonly uid: number;

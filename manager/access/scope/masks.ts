@@ -1,8 +1,8 @@
 import { isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { isGranted, isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { ownsVolume } from '../../releases/owners.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { foreignSpecs, type Limit } from './refusal.ts';
 
 export const hidden = '(hidden)';

@@ -8,7 +8,7 @@ import {
 } from '../../../common/pure/access/stack-scope.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlanNote } from '../../../proto/http/stacks.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 
 /** A stack token's request for one of its stacks. `view` is the whole cluster. */

@@ -2,7 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { NodeId, ServiceId } from '../../../common/pure/ids.ts';
 import { isGranted, isInScope, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { networkBucket, secretBucket } from '../../store/buckets.ts';
 import type { FacetKey } from '../../store/ops.ts';
 import type { SpecRevisionRow, TaskRow } from '../../store/rows.ts';
@@ -49,7 +49,7 @@ function rowFilters(view: StoreView, scope: StackScope): RowFilters {
       owns(spec) || isGranted(scope, 'secret', spec.name) || uses(secretBucket(id)),
     // Unlike a secret, a config is shown with its data.
     [Table.configs]: ({ spec }) => owns(spec) || isGranted(scope, 'config', spec.name),
-    // These explain why a task waits. They have no label, so the code that lists them asks `manager/releases/owners.ts`.
+    // These explain why a task waits. They have no label, so the code that lists them asks `manager/stacks/plan/rules/owners.ts`.
     [Table.volumes]: always,
     [Table.fileTrees]: always,
     [Table.pushedImages]: always,

@@ -1,6 +1,6 @@
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { foreignSpecs, type Limit } from './refusal.ts';
 
 /** What is left at least of a stack's name in a name that had to be shortened. */

@@ -3,8 +3,13 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { isGranted, isInScope, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { declaredVolumes, ownsVolume, stacksOfVolume, storedSpecs } from '../../releases/owners.ts';
-import { stackOf } from '../../specs/stack.ts';
+import {
+  declaredVolumes,
+  ownsVolume,
+  stacksOfVolume,
+  storedSpecs,
+} from '../../stacks/plan/rules/owners.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';

@@ -4,7 +4,7 @@ import { parseCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import type { NetworkSpec, ServiceSpec } from '../../../proto/gen/specs.ts';
-import { servicesOfStack, stackOf } from '../../specs/stack.ts';
+import { servicesOfStack, stackOf } from '../../stacks/rules/stack.ts';
 import { isOnDefaultBridge, networksOf } from '../../specs/host-sharing.ts';
 import { parseRoutes } from '../../specs/route-labels.ts';
 import { parseShares } from '../../specs/share-labels.ts';

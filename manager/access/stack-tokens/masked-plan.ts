@@ -1,7 +1,7 @@
 // A plan is made on the whole cluster, so its sentences can name the other users of something that is granted or taken.
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
-import { ownsVolume } from '../../releases/owners.ts';
-import type { Planned } from '../../controlapi/stacks/plan.ts';
+import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
+import type { Planned } from '../../stacks/plan/plan.ts';
 import { foreignSpecs, type Limit } from '../scope/refusal.ts';
 import { foreignNameMask, hidden } from '../scope/masks.ts';
 

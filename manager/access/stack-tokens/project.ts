@@ -5,11 +5,11 @@ import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
-import { ownsVolume } from '../../releases/owners.ts';
-import { stackOf } from '../../specs/stack.ts';
-import type { Nodes } from '../../controlapi/stacks/local-images.ts';
-import { fileTables } from '../../controlapi/stacks/plan-objects.ts';
-import type { ServicePlan } from '../../controlapi/stacks/plan-service.ts';
+import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
+import type { Nodes } from '../../stacks/plan/local-images.ts';
+import { fileTables } from '../../stacks/plan/objects.ts';
+import type { ServicePlan } from '../../stacks/plan/service.ts';
 import { subnetRefusals } from './addresses.ts';
 import { serviceNameRefusals } from './names.ts';
 import { isNameOfStack } from '../scope/stack-names.ts';
@@ -18,8 +18,8 @@ import { fileRefusals, networkOf, networkRefusals, type RequestLimit } from './r
 import { type Limit, type Refusal, unlessGranted } from '../scope/refusal.ts';
 import { engineRefusals, specRefusals } from './spec.ts';
 import { volumeRefusals } from '../scope/volumes.ts';
-import type { ImageChoice } from '../../controlapi/stacks/plan-images.ts';
-import { copyOf } from '../../specs/stack-copy.ts';
+import type { ImageChoice } from '../../stacks/plan/images.ts';
+import { copyOf } from '../../stacks/rules/stack-copy.ts';
 
 export function projectRefusals(given: Limit, project: Project): readonly Refusal[] {
   const { services, networks, files, externalVolumes, oneOff } = project;

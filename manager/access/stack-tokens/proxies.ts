@@ -1,7 +1,7 @@
 // A proxy that reads the engine's socket obeys the labels of every stack, and its rules can match any host name.
-import { proxiesAskedFor, type ProxyKind } from '../../../common/pure/proxy-marks.ts';
+import { proxiesAskedFor, type ProxyKind } from '../../../common/pure/stacks/proxy-marks.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { servicesOfStack } from '../../specs/stack.ts';
+import { servicesOfStack } from '../../stacks/rules/stack.ts';
 import { unlessGranted, type Limit, type Refusal } from '../scope/refusal.ts';
 
 /** A node expands a template in a variable's name too, so the name may become `VIRTUAL_HOST`. */

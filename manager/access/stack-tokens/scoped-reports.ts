@@ -4,7 +4,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import type { Problem, ProblemSubject } from '../../../proto/http/problems.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
-import { ownsVolume } from '../../releases/owners.ts';
+import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
 import type { StoreView } from '../../store/view.ts';
 import { foreignNameMask } from '../scope/masks.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';

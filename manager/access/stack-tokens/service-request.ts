@@ -1,11 +1,11 @@
 // Limits a stack token's `service create`, `update` and `rollback`.
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { StackScope } from '../../../common/pure/access/stack-scope.ts';
-import { checkStackName, stackOf } from '../../specs/stack.ts';
+import { checkStackName, stackOf } from '../../stacks/rules/stack.ts';
 import type { ServiceRequest } from '../../controlapi/services/admission.ts';
 import { findService } from '../../controlapi/services/service.ts';
 import { previousSpec } from '../../controlapi/services/update.ts';
-import type { Nodes } from '../../controlapi/stacks/local-images.ts';
+import type { Nodes } from '../../stacks/plan/local-images.ts';
 import { foreignNameMask } from '../scope/masks.ts';
 import { refuseAll, requireStack } from '../scope/refusal.ts';
 import { engineRefusals, specRefusals } from './spec.ts';

@@ -4,7 +4,7 @@ import { GuardLabel, RouteLabel } from '../../../common/pure/labels.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import { isGranted, isInScope } from '../../../common/pure/access/stack-scope.ts';
 import type { ServiceSpec, HttpRoute } from '../../../proto/gen/specs.ts';
-import { servicesOfStack, stackOf } from '../../specs/stack.ts';
+import { servicesOfStack, stackOf } from '../../stacks/rules/stack.ts';
 import { parseRoutes } from '../../specs/route-labels.ts';
 import { namesOn, networksOf } from '../../specs/host-sharing.ts';
 import { networkOf, networkRefusals } from './references.ts';

@@ -1,6 +1,6 @@
 import { composeNames } from '../../../common/pure/share-targets.ts';
 import type { ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
-import { isDeployed } from '../../specs/deployed.ts';
+import { isDeployed } from '../../stacks/rules/deployed.ts';
 import type { StoreView } from '../../store/view.ts';
 
 /**

@@ -11,10 +11,10 @@ import { presenceOn } from './presence.ts';
 import { isSamePeer, isSameRouteSettings, peerOf } from './topology.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isSameMember } from '../../specs/floating.ts';
-import { affectsNames } from '../../releases/reserved-names.ts';
-import { affectsRoutes } from '../../releases/reserved-routes.ts';
+import { affectsNames } from '../../stacks/release/rules/reserved-names.ts';
+import { affectsRoutes } from '../../stacks/release/rules/reserved-routes.ts';
 import { hasSameDeadTasks } from '../../store/node-status.ts';
-import { servicesOfStack } from '../../specs/stack.ts';
+import { servicesOfStack } from '../../stacks/rules/stack.ts';
 
 /**
  * The key for the topology in an endpoint feed. Every other key is a service id or an attachment

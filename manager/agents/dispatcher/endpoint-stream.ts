@@ -17,8 +17,8 @@ import { endpointMessages } from './endpoint-messages.ts';
 import type { Feed } from './feed.ts';
 import { overlaySetIds, overlaySetOf } from './overlay-set.ts';
 import { topologyOf } from './topology.ts';
-import { declaredNames, reservedNames } from '../../releases/reserved-names.ts';
-import { reservedRoutes } from '../../releases/reserved-routes.ts';
+import { declaredNames, reservedNames } from '../../stacks/release/rules/reserved-names.ts';
+import { reservedRoutes } from '../../stacks/release/rules/reserved-routes.ts';
 
 /** Every node works for each join, so joins in quick succession are sent together. A new node's path tests last 5 s. */
 const joinBatch = { fromPeers: 5, msPerPeer: 150, maxMs: 1500 };

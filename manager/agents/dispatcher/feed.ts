@@ -14,7 +14,7 @@ import { tasksWithNewStop, changesInPlace } from './in-place.ts';
 import { tasksWithNewHome } from '../../volumes/rules/assigned.ts';
 import { tasksWithNewOrder } from './start-order.ts';
 import { tasksWithNewKeeping } from '../../logs/rules/log-keeping.ts';
-import { tasksWithNewFileDeploy } from '../../releases/file-conflicts.ts';
+import { tasksWithNewFileDeploy } from '../../stacks/files/rules/file-conflicts.ts';
 
 /**
  * The keys of the objects that changed since a stream last sent an update. Each stream has its own

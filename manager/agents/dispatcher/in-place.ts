@@ -13,7 +13,7 @@ import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { stopTimeoutOf, wasStopped } from '../../specs/stopped.ts';
+import { stopTimeoutOf, wasStopped } from '../../stacks/rules/stopped.ts';
 import { isStopped } from '../../store/replicas.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
 import { isLive } from '../../store/task-state.ts';

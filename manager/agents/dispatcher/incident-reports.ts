@@ -18,7 +18,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { storedNumber } from '../../reports/timeline/incident-bounds.ts';
 import { nodeNameOf, taskName } from '../../reports/timeline/names.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { slotTasks } from '../../specs/succession.ts';
 import { createOp, homeOf, putOp } from '../../store/ops.ts';
 import type { TaskRow } from '../../store/rows.ts';

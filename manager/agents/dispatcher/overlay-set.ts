@@ -10,7 +10,7 @@ import {
 import type { EndpointSet, NetworkMember, ServiceNetwork } from '../../../proto/gen/dispatcher.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { EndpointMode } from '../../../proto/gen/specs.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { balancingOf } from '../../specs/balancing-labels.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import { awaitsRestart } from '../../specs/exits.ts';
@@ -23,7 +23,7 @@ import type { StoreView } from '../../store/view.ts';
 import { defaultHostname } from './slot-identity.ts';
 import { endpointSetOf } from './endpoint-set.ts';
 import { hasHealthCheck, isWell } from '../../specs/serving.ts';
-import { returnOf } from '../../specs/data-hold.ts';
+import { returnOf } from '../../stacks/rules/data-hold.ts';
 import { backendsAmong, presenceOf, presenceOn } from './presence.ts';
 
 /**

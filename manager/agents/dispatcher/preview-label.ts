@@ -1,4 +1,4 @@
-import { previewLabel } from '../../../common/pure/previews.ts';
+import { previewLabel } from '../../../common/pure/stacks/previews.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';

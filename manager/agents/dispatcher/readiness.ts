@@ -9,10 +9,10 @@ import {
   type TcpPort,
 } from '../../../proto/gen/objects.ts';
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
-import { networkGuests } from '../../releases/network-guests.ts';
-import { activeRelease, stackOf } from '../../specs/stack.ts';
-import { returnOf } from '../../specs/data-hold.ts';
-import { isDeployed } from '../../specs/deployed.ts';
+import { networkGuests } from '../../stacks/plan/rules/network-guests.ts';
+import { activeRelease, stackOf } from '../../stacks/rules/stack.ts';
+import { returnOf } from '../../stacks/rules/data-hold.ts';
+import { isDeployed } from '../../stacks/rules/deployed.ts';
 import { obstacleCauses, publishedTargets, servedTargets } from '../../specs/readiness.ts';
 import { isSameVersion, routePorts } from '../../specs/same-container.ts';
 import { isJobSpec } from '../../store/job.ts';
@@ -23,7 +23,7 @@ import { servesTraffic } from '../../specs/serving.ts';
 import { sharesOf, sharedServices } from '../../specs/shares.ts';
 import { isHealthAwaited } from './sharing.ts';
 import { mayMigrate } from '../../lifecycle/tie.ts';
-import { awaitedProbes } from '../../releases/route-probes.ts';
+import { awaitedProbes } from '../../stacks/release/rules/route-probes.ts';
 import { routesOf } from '../../../common/pure/service-routes.ts';
 import { nodeLocalNetworks } from '../../allocator/attachments.ts';
 import { predefinedNetworkIds } from '../../../common/pure/network-kinds.ts';

@@ -2,8 +2,8 @@
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { newStartOrder, type StartOrder } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { appliedReleases, runtimeDependencies } from '../../specs/compose-dependencies.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { appliedReleases, runtimeDependencies } from '../../stacks/rules/compose-dependencies.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { wasInterrupted } from '../../specs/exits.ts';
 import { endedByItself } from '../../specs/serving.ts';
 import { predecessorOf } from '../../specs/succession.ts';

@@ -20,7 +20,7 @@ import { unkeptPathsOf } from '../../volumes/rules/slots.ts';
 import { isRestorable, restoreGap } from '../rules/unrestored.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
 import { describeContent } from '../cluster/rules/contents.ts';
-import { activeRelease, releaseTitle } from '../../specs/stack.ts';
+import { activeRelease, releaseTitle } from '../../stacks/rules/stack.ts';
 import { whyNotRehearsed } from '../../specs/rehearsal-mounts.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -28,7 +28,7 @@ import { counted, listed } from '../../reports/timeline/names.ts';
 import { shrinkWarning, snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { nodeAddresses, rehearsalWarnings } from './rehearsal.ts';
 import type { Survey, SurveyedVolume } from './survey.ts';
-import { migrationsAfter } from '../../releases/missed-jobs.ts';
+import { migrationsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 
 /** A backup of a lower level, which 0.3.0 made, has no file trees. */
 const treeBackupsLevel = 4;

@@ -17,7 +17,7 @@ import { homeNode, isReporting, nodeName } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { attemptsMax, awaitsRestore, successorOf } from '../rules/unrestored.ts';
 import { slotsBoundTo, slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
-import { conditionOf, satisfies } from '../../releases/condition.ts';
+import { conditionOf, satisfies } from '../../stacks/release/rules/condition.ts';
 import { awaitedDumps } from './rules/dump-clients.ts';
 import {
   presentNodes,
@@ -26,7 +26,13 @@ import {
   volumeVerdict,
   type RestoreScope,
 } from './rules/restore-progress.ts';
-import { currentRelease, isMember, partsOf, serviceOfPart, stackOf } from '../../specs/stack.ts';
+import {
+  currentRelease,
+  isMember,
+  partsOf,
+  serviceOfPart,
+  stackOf,
+} from '../../stacks/rules/stack.ts';
 import { loadOf, whyNotDestination } from '../../volumes/placement/destination.ts';
 import { putRestore, readRestore } from '../../store/cluster-restore.ts';
 import { homeOf, putOp, readOf } from '../../store/ops.ts';

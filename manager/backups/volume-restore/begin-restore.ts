@@ -24,7 +24,7 @@ import { pairReportOf } from '../../standby/rules/pairs.ts';
 import { requirePairSpace } from '../../../common/pure/standby/pair-space.ts';
 import { manualLoadSteps } from '../rules/dumps.ts';
 import { deadlines } from '../../deadlines.ts';
-import { missedJobNotes, runsAfter } from '../../releases/missed-jobs.ts';
+import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 
 /** How long the listing of a dry run serves the request that follows it. */
 const listingKeepMs = 60_000;

@@ -16,7 +16,7 @@ import { snapshotsBefore, snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
 import { nodeRefOf } from '../../volumes/rules/copies.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
-import { previewLabel } from '../../../common/pure/previews.ts';
+import { previewLabel } from '../../../common/pure/stacks/previews.ts';
 import { errorOf, orUndefined } from '../../../common/run/failures.ts';
 import { repeatable } from '../../leader/node-step.ts';
 

@@ -4,7 +4,7 @@ import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { UndoRequest, UndoResponse } from '../../../proto/http/volume-restores.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
-import { rollbackNotes } from '../../releases/data-rollback.ts';
+import { rollbackNotes } from '../../stacks/rollback/rules/data-rollback.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { submitChange } from '../../proposer/submit.ts';
@@ -12,9 +12,9 @@ import { checkAnswered, checkUnchanged } from '../../volumes/api/checks.ts';
 import { checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
 import { surveyVolume, type VolumeParts } from '../../volumes/api/survey.ts';
 import type { StoreView } from '../../store/view.ts';
-import { missedJobNotes, runsAfter } from '../../releases/missed-jobs.ts';
+import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { wayBack } from '../../releases/checkpoints/advice.ts';
+import { wayBack } from '../../stacks/checkpoints/rules/advice.ts';
 
 /** Implements `VolumeApi.undoRestore`. */
 export async function undoRestore(

@@ -58,7 +58,7 @@ import {
 import { findSnapshot } from '../volume-restore/restore-plan.ts';
 import { RestoreStarter } from '../volume-restore/begin-restore.ts';
 import type { VolumeParts } from '../../volumes/api/survey.ts';
-import { ownsVolume } from '../../releases/owners.ts';
+import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
 import { isSnapshotOf } from '../../store/tables/volumes.ts';
 import { missingBackupNote } from '../rules/lost-backup.ts';
 

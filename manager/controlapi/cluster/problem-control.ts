@@ -10,7 +10,7 @@ import { ProblemList } from '../../reports/problems/problem-list.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import type { ServiceCondition } from '../../../proto/http/conditions.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
-import { serviceCondition } from '../../releases/current-condition.ts';
+import { serviceCondition } from '../../stacks/release/rules/current-condition.ts';
 import { findService } from '../services/service.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { pathWarning } from '../../specs/path-warning.ts';

@@ -16,7 +16,7 @@ import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../../store/rows.
 import { shownState, isRestarting, isUp } from '../../store/task-state.ts';
 import { shownStatus } from '../../store/node-status.ts';
 import { taskName } from '../tasks/task.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 
 const actions = { create: 'create', update: 'update', delete: 'remove' } as const;
 

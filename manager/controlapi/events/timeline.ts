@@ -3,7 +3,7 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import type { TimelineLine } from '../../../proto/gen/changeset.ts';
 import type { TimelineReport } from '../../../proto/http/timeline.ts';
 import { readTimeline } from '../../reports/timeline/read-timeline.ts';
-import { servicesOfStack } from '../../specs/stack.ts';
+import { servicesOfStack } from '../../stacks/rules/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findService } from '../services/service.ts';
 import type { StackScope } from '../../../common/pure/access/stack-scope.ts';

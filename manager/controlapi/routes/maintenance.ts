@@ -7,7 +7,7 @@ import { newMaintainedStack, Table } from '../../../proto/gen/objects.ts';
 import { newMaintenance, type Maintenance } from '../../../proto/gen/specs.ts';
 import type { MaintenanceChange, StackMaintenance } from '../../../proto/http/routes.ts';
 import type { Change } from '../../proposer/submit.ts';
-import { servicesOfStack } from '../../specs/stack.ts';
+import { servicesOfStack } from '../../stacks/rules/stack.ts';
 import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 

@@ -1,4 +1,4 @@
-import { proxyKinds } from '../../../common/pure/proxy-marks.ts';
+import { proxyKinds } from '../../../common/pure/stacks/proxy-marks.ts';
 import { isGranted, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 

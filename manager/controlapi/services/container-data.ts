@@ -3,7 +3,7 @@ import { UpdateState } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { containerData } from '../../volumes/transition/container-data.ts';

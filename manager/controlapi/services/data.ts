@@ -1,6 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { shortName, stackOf } from '../../specs/stack.ts';
+import { shortName, stackOf } from '../../stacks/rules/stack.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';

@@ -11,7 +11,7 @@ import { imageOf } from '../../images/rules/image-fetch.ts';
 import { withGuardsOf } from '../../specs/kept-guards.ts';
 import { lostGuardsText, opens, successions } from '../../specs/lost-guards.ts';
 import { routeClaims } from '../../specs/routes.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';

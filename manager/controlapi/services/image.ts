@@ -9,9 +9,9 @@ import { tagKey } from '../../store/tables/pushed-images.ts';
 import type { StoreView } from '../../store/view.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isGranted, type StackScope } from '../../../common/pure/access/stack-scope.ts';
-import { storedSpecs } from '../../releases/owners.ts';
+import { storedSpecs } from '../../stacks/plan/rules/owners.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
-import { servicesOfStack, stackOf } from '../../specs/stack.ts';
+import { servicesOfStack, stackOf } from '../../stacks/rules/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 
 export function isPushed(spec: ServiceSpec): boolean {

@@ -2,16 +2,16 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
-import { overlaps } from '../../releases/host-paths.ts';
-import { volumesOfStack } from '../../releases/stack-volumes.ts';
-import { servicesOfStack, shortName, stackOf } from '../../specs/stack.ts';
+import { overlaps } from '../../stacks/data/rules/host-paths.ts';
+import { volumesOfStack } from '../../stacks/data/rules/stack-volumes.ts';
+import { servicesOfStack, shortName, stackOf } from '../../stacks/rules/stack.ts';
 import { sharedServices, sharesOf } from '../../specs/shares.ts';
-import { copyOf, isBarred, isClosedCopy } from '../../specs/stack-copy.ts';
+import { copyOf, isBarred, isClosedCopy } from '../../stacks/rules/stack-copy.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { findNetwork } from '../networks/network.ts';
 import { hostsOf } from '../../../common/pure/service-routes.ts';
-import { mountsOf } from '../../releases/data-record.ts';
+import { mountsOf } from '../../stacks/data/rules/data-record.ts';
 
 /** Sets `TaskSpec.isIsolated`. @throws ShoalError `invalidSpec` if the service could get around its stack's limits */
 export function withIsolation(view: StoreView, spec: ServiceSpec): ServiceSpec {

@@ -29,7 +29,7 @@ import { routesOf } from '../../../common/pure/service-routes.ts';
 import { routeLabel, labelsByRoute, inRoute } from '../../../common/pure/route-names.ts';
 import { checkRedirectLoops } from '../../specs/redirect-loops.ts';
 import { isKeptRoute } from '../../specs/kept-guards.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { clearPasswordFault, withUnnamedTls } from '../../specs/unnamed-tls.ts';
 import { newLogins, loginService, loginFault } from '../../specs/forward-auth.ts';
 

@@ -9,7 +9,7 @@ import { gapText, mainUses, perNodeGap } from '../../standby/rules/wanted.ts';
 import { standbyLabels } from '../../specs/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
 import type { ShoalError } from '../../../common/pure/errors.ts';
-import { mountsOf } from '../../releases/data-record.ts';
+import { mountsOf } from '../../stacks/data/rules/data-record.ts';
 
 /**
  * Adds the sizes of the labels that are in effect to the spec's volume settings.

@@ -4,7 +4,7 @@ import {
   cleanTarget,
   parseTreeReferences,
   type TreeReference,
-} from '../../../common/pure/tree-mounts.ts';
+} from '../../../common/pure/stacks/tree-mounts.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { MountType, newTreeMount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hashesOf } from '../../volumes/rules/file-trees.ts';

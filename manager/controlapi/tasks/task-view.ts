@@ -10,7 +10,7 @@ import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { shownState } from '../../store/task-state.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { isKeptStopped } from '../../specs/stopped.ts';
+import { isKeptStopped } from '../../stacks/rules/stopped.ts';
 
 /** A task as the API shows it. */
 export function taskView(task: TaskRow, view: StoreView): TaskView {

@@ -15,7 +15,7 @@ import { isJobSpec } from '../../store/job.ts';
 import { isStopped } from '../../store/replicas.ts';
 import { plainLabel } from '../../../common/pure/route-names.ts';
 import { keepsLabels } from './dormant-labels.ts';
-import { stopTimeoutOf } from '../../specs/stopped.ts';
+import { stopTimeoutOf } from '../../stacks/rules/stopped.ts';
 import { retentionParsers } from '../../../common/pure/logs/log-retention.ts';
 
 /**

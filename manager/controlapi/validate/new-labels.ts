@@ -3,7 +3,7 @@ import { serviceLabelFaults, unknownLabels } from '../../../common/pure/label-wa
 import { GuardLabel, labelError, LoginLabel, RouteLabel } from '../../../common/pure/labels.ts';
 import { labelsByRoute, makesRoute, routeLabel } from '../../../common/pure/route-names.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { mountsOf } from '../../releases/data-record.ts';
+import { mountsOf } from '../../stacks/data/rules/data-record.ts';
 
 type Labels = ReadonlyMap<string, string> | undefined;
 

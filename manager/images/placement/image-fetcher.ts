@@ -16,11 +16,11 @@ import {
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { fileDeployOf } from '../../releases/file-conflicts.ts';
+import { fileDeployOf } from '../../stacks/files/rules/file-conflicts.ts';
 import { needsOfRelease, needsOfUpdate } from './rules/needed-fetches.ts';
-import { activeRelease } from '../../specs/stack.ts';
+import { activeRelease } from '../../stacks/rules/stack.ts';
 import { fetchRequestOf, imageOf } from '../rules/image-fetch.ts';
-import { UpdatingServices } from '../../releases/driver/updating-services.ts';
+import { UpdatingServices } from '../../stacks/release/updating-services.ts';
 import { deadlines } from '../../deadlines.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';
 import { newFetchImageRequest, type FetchImageResponse } from '../../../proto/gen/images.ts';

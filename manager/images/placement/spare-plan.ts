@@ -1,8 +1,8 @@
 import type { Steps } from '../../../common/pure/steps.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
-import { activeRelease } from '../../specs/stack.ts';
+import { activeRelease } from '../../stacks/rules/stack.ts';
 import { spareNeeds, type SpareNeed } from './rules/spare-needs.ts';
-import { deployedStack } from '../../specs/deployed.ts';
+import { deployedStack } from '../../stacks/rules/deployed.ts';
 import { pinnedImage } from '../rules/image-pin.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';

@@ -14,7 +14,7 @@ import type { BuildApi } from '../../../proto/ports/build-api.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';
 import { type Change, submitChange, type SubmitParts } from '../../proposer/submit.ts';
-import { checkStackName } from '../../specs/stack.ts';
+import { checkStackName } from '../../stacks/rules/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { pushedVersion, versionsFor } from '../../controlapi/services/image.ts';
 import { buildPlatform } from './build-platform.ts';

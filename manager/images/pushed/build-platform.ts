@@ -1,8 +1,8 @@
 import { Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { BuildPlatform, BuildUser } from '../../../proto/http/builds.ts';
-import { ownsVolume } from '../../releases/owners.ts';
-import { servicesOfStack } from '../../specs/stack.ts';
+import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
+import { servicesOfStack } from '../../stacks/rules/stack.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -57,7 +57,7 @@ import {
 } from './pushed-image.ts';
 import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import { pushedVersion } from '../../controlapi/services/image.ts';
-import { nodesWithImage } from '../../controlapi/stacks/local-images.ts';
+import { nodesWithImage } from '../../stacks/plan/local-images.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { isImageReference } from '../../controlapi/validate/image-reference.ts';
 import { BuildControl } from './build-control.ts';

@@ -3,8 +3,8 @@ import { isInScope, type StackScope } from '../../../common/pure/access/stack-sc
 import { Table, type ImageVersion, type PushedImageSpec } from '../../../proto/gen/objects.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import { imageUsers } from './rules/image-users.ts';
-import { storedSpecs } from '../../releases/owners.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { storedSpecs } from '../../stacks/plan/rules/owners.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { pushedVersion, versionsFor } from '../../controlapi/services/image.ts';
 import { holdersOf } from './pushed-image.ts';

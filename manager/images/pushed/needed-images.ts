@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { keptSpecs } from '../../specs/stack.ts';
+import { keptSpecs } from '../../stacks/rules/stack.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { pinnedImage } from '../rules/image-pin.ts';

@@ -3,7 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { digestOf, canonicalTag } from '../../../common/pure/images/image-reference.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
-import { checkStackName, servicesOfStack } from '../../specs/stack.ts';
+import { checkStackName, servicesOfStack } from '../../stacks/rules/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 import type { StoreView } from '../../store/view.ts';
 import { usesForeign } from '../../access/stack-tokens/references.ts';

@@ -17,7 +17,7 @@ import type { StoreView } from '../../store/view.ts';
 import { imageUsers } from './rules/image-users.ts';
 import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import type { Change } from '../../proposer/submit.ts';
-import { heldParts } from '../../releases/checkpoints/held.ts';
+import { heldParts } from '../../stacks/checkpoints/rules/held.ts';
 
 /** Pushed tags of a cluster. */
 const maxPushedTags = 1000;

@@ -8,7 +8,7 @@ import type { ImageList, NamedImage } from '../../../proto/gen/images.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
-import { activeRelease, keptReleases } from '../../specs/stack.ts';
+import { activeRelease, keptReleases } from '../../stacks/rules/stack.ts';
 import { pinnedImage } from '../rules/image-pin.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isUp } from '../../store/task-state.ts';

@@ -14,8 +14,8 @@ import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { imageFetchesClient, imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
-import { dataOfSpec } from '../../releases/data-record.ts';
-import { isServerName } from '../../releases/database-changes.ts';
+import { dataOfSpec } from '../../stacks/data/rules/data-record.ts';
+import { isServerName } from '../../stacks/data/rules/database-changes.ts';
 import type { TagMember } from './rules/tags.ts';
 import { fetchRequestOf, imageOf } from '../rules/image-fetch.ts';
 import { pinnedImage } from '../rules/image-pin.ts';
@@ -26,7 +26,7 @@ import type { StoreView } from '../../store/view.ts';
 import { seenDatabases } from '../../volumes/rules/databases/seen-databases.ts';
 import { unlessFailed } from '../unless-failed.ts';
 import type { Move } from './plan-update.ts';
-import { withSteps } from '../../controlapi/stacks/plan-versions.ts';
+import { withSteps } from '../../stacks/plan/versions.ts';
 
 type Nodes = Pick<ClusterApi, 'channelTo'> & {
   readonly view: StoreView;

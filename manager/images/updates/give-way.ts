@@ -1,14 +1,14 @@
 // A schedule's release gives way to a person's. Once it has changed a service it finishes, because a migration must not be cut short.
-import { unchangedBecause } from '../../../common/pure/unchanged-cause.ts';
+import { unchangedBecause } from '../../../common/pure/stacks/unchanged-cause.ts';
 import { ReleaseState, Table, type Release } from '../../../proto/gen/objects.ts';
 import { onStack, rulingOn } from '../../operations/ruling.ts';
 import type { Change } from '../../proposer/submit.ts';
-import { withEffects } from '../../releases/checkpoints/advice.ts';
-import { afterFailure, faultWith } from '../../releases/progress.ts';
-import { partsOf, readStep } from '../../specs/stack.ts';
-import { verdictDraft } from '../../releases/verdict.ts';
+import { withEffects } from '../../stacks/checkpoints/rules/advice.ts';
+import { afterFailure, faultWith } from '../../stacks/release/rules/progress.ts';
+import { partsOf, readStep } from '../../stacks/rules/stack.ts';
+import { verdictDraft } from '../../stacks/release/rules/verdict.ts';
 import type { StoreView } from '../../store/view.ts';
-import { stalePlan } from '../../controlapi/stacks/staging.ts';
+import { stalePlan } from '../../stacks/release/staging.ts';
 
 export function yieldingRelease(view: StoreView, stack: string): Release | undefined {
   return rulingOn(view, onStack('deploy', stack)).interrupted.find(({ release }) => release)

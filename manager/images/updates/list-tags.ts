@@ -7,7 +7,7 @@ import { deadlines } from '../../deadlines.ts';
 import { reasonLengthMax } from './rules/checks.ts';
 import type { TagGroup } from './rules/tags.ts';
 import { fetchRequestOf } from '../rules/image-fetch.ts';
-import type { Nodes } from '../../controlapi/stacks/local-images.ts';
+import type { Nodes } from '../../stacks/plan/local-images.ts';
 
 /** Has a node search the registry's tags. Undefined for a tag without a version, for which no registry is asked. */
 export async function findNewerTags(

@@ -7,8 +7,8 @@ import { encodeUpdateSettings, newUpdateSettings, Table } from '../../../proto/g
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import type { StoreView } from '../../store/view.ts';
-import { withErrors } from '../../controlapi/stacks/checked-plan.ts';
-import type { Planned } from '../../controlapi/stacks/plan.ts';
+import { withErrors } from '../../stacks/plan/checked-plan.ts';
+import type { Planned } from '../../stacks/plan/plan.ts';
 
 interface Context {
   readonly view: StoreView;

@@ -3,22 +3,22 @@ import { newUpdateSettings, Table } from '../../../proto/gen/objects.ts';
 import type { CheckpointMode } from '../../../proto/http/checkpoints.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { PlanNote, ReleaseOptions } from '../../../proto/http/stacks.ts';
-import { checkpointScope } from '../../releases/checkpoints/scope.ts';
-import { leftOutText } from '../../releases/checkpoints/steps.ts';
-import { recordedDependencies } from '../../specs/compose-dependencies.ts';
-import { currentRelease } from '../../specs/stack.ts';
+import { checkpointScope } from '../../stacks/checkpoints/rules/scope.ts';
+import { leftOutText } from '../../stacks/checkpoints/rules/steps.ts';
+import { recordedDependencies } from '../../stacks/rules/compose-dependencies.ts';
+import { currentRelease } from '../../stacks/rules/stack.ts';
 import { whyDataAtRisk } from './rules/obstacles.ts';
 import { updatedServices, type TagGroup, type TagMember } from './rules/tags.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { LookedUpProject } from '../../access/stack-tokens/project.ts';
-import { jobsOf } from '../../controlapi/stacks/plan-checkpoint.ts';
-import { withImage } from '../../controlapi/stacks/plan-images.ts';
-import type { Goal, PlanContext, Planned } from '../../controlapi/stacks/plan.ts';
-import { dependencyOf } from '../../controlapi/stacks/rollback.ts';
-import { stalePlan, type Staged } from '../../controlapi/stacks/staging.ts';
-import { deployedRecords } from '../../controlapi/variables/stored.ts';
+import { jobsOf } from '../../stacks/checkpoints/plan-checkpoint.ts';
+import { withImage } from '../../stacks/plan/images.ts';
+import type { Goal, PlanContext, Planned } from '../../stacks/plan/plan.ts';
+import { dependencyOf } from '../../stacks/rollback/rollback.ts';
+import { stalePlan, type Staged } from '../../stacks/release/staging.ts';
+import { deployedRecords } from '../../stacks/variables/stored.ts';
 
 /** A tag and the digest to which its services move. */
 export interface Move {

@@ -20,7 +20,7 @@ import { imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
 import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
-import { activeRelease } from '../../specs/stack.ts';
+import { activeRelease } from '../../stacks/rules/stack.ts';
 import {
   checksDraft,
   dueImage,
@@ -46,7 +46,7 @@ import { watchedGroups, type TagGroup } from './rules/tags.ts';
 import { fetchRequestOf } from '../rules/image-fetch.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { authorizeRemoval, authorizeSpec } from '../../access/roles/operator-services.ts';
-import { stalePlan } from '../../controlapi/stacks/staging.ts';
+import { stalePlan } from '../../stacks/release/staging.ts';
 import { tokenView } from '../../access/tokens/api-token.ts';
 import { compareBuilds, whyOneWay } from './compare-images.ts';
 import { findNewerTags } from './list-tags.ts';

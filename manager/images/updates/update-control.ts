@@ -9,7 +9,7 @@ import type { ReleaseAuthor, ReleaseCaller } from '../../../proto/ports/stack-ap
 import type { UpdateApi } from '../../../proto/ports/update-api.ts';
 import { onStack, rulingOn } from '../../operations/ruling.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
-import { currentRelease } from '../../specs/stack.ts';
+import { currentRelease } from '../../stacks/rules/stack.ts';
 import {
   failedLookup,
   foundLookup,
@@ -22,19 +22,19 @@ import {
 } from './rules/checks.ts';
 import { tagGroups, updatedServices, type TagGroup, type TagMember } from './rules/tags.ts';
 import { serviceImage } from './rules/views.ts';
-import { stackDetails } from '../../releases/views.ts';
+import { stackDetails } from '../../stacks/release/rules/views.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { foreignNameMask } from '../../access/scope/masks.ts';
 import type { LookedUpProject } from '../../access/stack-tokens/project.ts';
 import { requireStack } from '../../access/scope/refusal.ts';
-import { withErrors } from '../../controlapi/stacks/checked-plan.ts';
-import { expectCheckpoint } from '../../controlapi/stacks/expect-checkpoint.ts';
-import { planCheckpoint } from '../../controlapi/stacks/plan-checkpoint.ts';
-import { PlanLookups } from '../../controlapi/stacks/plan-lookups.ts';
-import type { Planned } from '../../controlapi/stacks/plan.ts';
-import { Planner, type StackParts } from '../../controlapi/stacks/planner.ts';
-import { startRelease } from '../../controlapi/stacks/staging.ts';
+import { withErrors } from '../../stacks/plan/checked-plan.ts';
+import { expectCheckpoint } from '../../stacks/checkpoints/expect-checkpoint.ts';
+import { planCheckpoint } from '../../stacks/checkpoints/plan-checkpoint.ts';
+import { PlanLookups } from '../../stacks/plan/lookups.ts';
+import type { Planned } from '../../stacks/plan/plan.ts';
+import { Planner, type StackParts } from '../../stacks/plan/planner.ts';
+import { startRelease } from '../../stacks/release/staging.ts';
 import { runningBuild, withVersionSteps } from './compare-images.ts';
 import { findNewerTags } from './list-tags.ts';
 import {

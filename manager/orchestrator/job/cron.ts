@@ -14,7 +14,7 @@ import type { Calendar } from '../../../common/pure/calendar.ts';
 import { awaitedByJob } from '../../operations/turns.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { putJob, readJob, withNewRun, withRunsReplaced } from './runs.ts';
-import { isBarred } from '../../specs/stack-copy.ts';
+import { isBarred } from '../../stacks/rules/stack-copy.ts';
 
 /** A run that is this late was missed, because no manager was the leader at its time. */
 const missedAfterMs = 10_000;

@@ -35,7 +35,7 @@ import { isInProgress } from '../slot/update-state.ts';
 import { nodeLoss } from '../../lifecycle/course.ts';
 import { isPlannedStop, needsReplacement, planRestart, type RestartStep } from './plan-restart.ts';
 import { isStopped } from '../../store/replicas.ts';
-import { isOfStopped } from '../../specs/stopped.ts';
+import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import { clearStoppedSlot } from './stopped.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
 import {

@@ -1,4 +1,4 @@
-import { isDeployed } from '../../specs/deployed.ts';
+import { isDeployed } from '../../stacks/rules/deployed.ts';
 import { asId, type ServiceId } from '../../../common/pure/ids.ts';
 import { NodeState, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';

@@ -8,8 +8,8 @@ import {
 import { stopsFirst } from '../../volumes/rules/mounts.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isRollback } from './update-status.ts';
-import { dataPhaseOf } from '../../specs/data-hold.ts';
-import { deployedStack } from '../../specs/deployed.ts';
+import { dataPhaseOf } from '../../stacks/rules/data-hold.ts';
+import { deployedStack } from '../../stacks/rules/deployed.ts';
 
 /** The effective update or rollback settings, with defaults filled in. */
 export interface UpdateSettings {

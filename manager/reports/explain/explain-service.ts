@@ -27,8 +27,11 @@ import {
 } from './waits.ts';
 import { maxExplainGroups, maxExplainTasks } from './limits.ts';
 import { isKnownToWork, isWorking, servesTraffic } from '../../specs/serving.ts';
-import { isFinishedOneShot, serviceCondition } from '../../releases/current-condition.ts';
-import { isOfStopped } from '../../specs/stopped.ts';
+import {
+  isFinishedOneShot,
+  serviceCondition,
+} from '../../stacks/release/rules/current-condition.ts';
+import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import { nodeList, pathWarning } from '../../specs/path-warning.ts';
 import { unreachedNodes } from '../../specs/paths.ts';
 import { portWarning } from '../../specs/port-warning.ts';

@@ -15,7 +15,7 @@ import { updateStateWords } from '../../controlapi/events/cluster-events.ts';
 import { isActiveRun } from '../../store/job.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isFinishedOneShot } from '../../releases/current-condition.ts';
+import { isFinishedOneShot } from '../../stacks/release/rules/current-condition.ts';
 
 const byService = { type: 'gauge', labels: ['service', 'stack'] } as const;
 const byMode = { type: 'gauge', labels: ['service', 'stack', 'mode'] } as const;

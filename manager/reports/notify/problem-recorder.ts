@@ -6,7 +6,7 @@ import { IncidentKind, newIncident, newIncidentRecord, Table } from '../../../pr
 import type { Problem } from '../../../proto/http/problems.ts';
 import { hasQuorum } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { createOp, deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import { incidentKeys, type IncidentRow } from '../../store/tables/incidents.ts';
 import type { StoreView } from '../../store/view.ts';

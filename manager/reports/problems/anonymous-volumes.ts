@@ -2,7 +2,7 @@ import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { imageVolumesOfTask, droppedVolumesOf } from '../../volumes/rules/slots.ts';
-import { servicesOfStack } from '../../specs/stack.ts';
+import { servicesOfStack } from '../../stacks/rules/stack.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -4,7 +4,7 @@ import type { Steps } from '../../../common/pure/steps.ts';
 import { TaskState, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import { problemId, transitionKinds, type ProblemKind } from '../../../proto/http/problems.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
-import { servicesOfStack, stackOf } from '../../specs/stack.ts';
+import { servicesOfStack, stackOf } from '../../stacks/rules/stack.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 import { isServing } from '../../specs/serving.ts';
 import { slotTasks } from '../../specs/succession.ts';
@@ -17,7 +17,7 @@ import { boundUses } from '../../volumes/rules/mounts.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { idOf, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
-import { runtimeDependencies } from '../../specs/compose-dependencies.ts';
+import { runtimeDependencies } from '../../stacks/rules/compose-dependencies.ts';
 import { keepsVolumes } from '../../volumes/rules/holds.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 

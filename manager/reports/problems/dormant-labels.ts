@@ -1,8 +1,8 @@
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { dormantCause, recreateAdvice } from '../../releases/dormant-advice.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { dormantCause, recreateAdvice } from '../../stacks/plan/rules/dormant-advice.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { dormantLabelsOf } from '../../specs/label-sets.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 

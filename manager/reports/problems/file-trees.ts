@@ -1,9 +1,9 @@
-import { cleanTarget, filesAnswer } from '../../../common/pure/tree-mounts.ts';
+import { cleanTarget, filesAnswer } from '../../../common/pure/stacks/tree-mounts.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { hashesOf, holdersOfTree } from '../../volumes/rules/file-trees.ts';
 import type { ServiceRow } from '../../store/rows.ts';
-import { recreateAdvice } from '../../releases/dormant-advice.ts';
-import { copyMounts, fileConflictOf } from '../../releases/file-conflicts.ts';
+import { recreateAdvice } from '../../stacks/plan/rules/dormant-advice.ts';
+import { copyMounts, fileConflictOf } from '../../stacks/files/rules/file-conflicts.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { containerDatabases, walRemedy } from '../../volumes/rules/databases/seen-databases.ts';
 

@@ -1,5 +1,5 @@
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
-import { isOfStopped } from '../../specs/stopped.ts';
+import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import { isOpen, type Member } from '../../volumes/rules/groups/group-member.ts';
 import { placeOfGroup } from '../../volumes/rules/groups/group-node.ts';
 import { splitsOf } from '../../volumes/rules/groups/group-splits.ts';

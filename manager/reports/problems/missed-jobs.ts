@@ -1,11 +1,11 @@
 import { Table } from '../../../proto/gen/objects.ts';
-import { lastCommitted } from '../../releases/data-rollback.ts';
+import { lastCommitted } from '../../stacks/rollback/rules/data-rollback.ts';
 import {
   migrationsOf,
   missedJobRemedy,
   volumeRolledBack,
   volumeWithout,
-} from '../../releases/missed-jobs.ts';
+} from '../../stacks/data/rules/missed-jobs.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 

@@ -1,5 +1,5 @@
 import { Table } from '../../../proto/gen/objects.ts';
-import { isVisiblePreview } from '../../releases/previews.ts';
+import { isVisiblePreview } from '../../stacks/previews/rules/previews.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { isSuspended } from '../../volumes/rules/previews.ts';
 import type { Finding, ProblemSources } from './finding.ts';

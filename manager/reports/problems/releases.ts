@@ -1,27 +1,27 @@
 import { DataPhase, ReleaseState, Table } from '../../../proto/gen/objects.ts';
-import { isSettled, messageOf, progressOf } from '../../releases/progress.ts';
+import { isSettled, messageOf, progressOf } from '../../stacks/release/rules/progress.ts';
 import {
   latestRelease,
   releaseTitle,
   servicesOfStack,
   keptCheckpoints,
-} from '../../specs/stack.ts';
-import { releaseSentence } from '../../releases/verdict.ts';
+} from '../../stacks/rules/stack.ts';
+import { releaseSentence } from '../../stacks/release/rules/verdict.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { idOf, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
-import { outagesOf } from '../../releases/outage.ts';
-import { commandStatus, dueSteps, workBefore } from '../../releases/commands.ts';
+import { outagesOf } from '../../stacks/release/rules/outage.ts';
+import { commandStatus, dueSteps, workBefore } from '../../stacks/commands/rules/commands.ts';
 import {
   dataProgress,
   heldText,
   isUndoable,
   lastCommitted,
   whyUnstoppable,
-} from '../../releases/data-rollback.ts';
-import { countsFromMs } from '../../releases/extensions.ts';
-import { stopsStack } from '../../specs/data-hold.ts';
-import { failureAdvice } from '../../releases/checkpoints/advice.ts';
-import { fullNodeOf, largeCheckpointBytes } from '../../releases/checkpoints/retention.ts';
+} from '../../stacks/rollback/rules/data-rollback.ts';
+import { countsFromMs } from '../../stacks/release/rules/extensions.ts';
+import { stopsStack } from '../../stacks/rules/data-hold.ts';
+import { failureAdvice } from '../../stacks/checkpoints/rules/advice.ts';
+import { fullNodeOf, largeCheckpointBytes } from '../../stacks/checkpoints/rules/retention.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { awaitedByRelease } from '../../operations/turns.ts';

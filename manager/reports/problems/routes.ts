@@ -1,14 +1,14 @@
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ForwardAuth } from '../../../proto/gen/specs.ts';
-import { isBeingRestarted } from '../../releases/commands.ts';
-import { failedProbes, type FailedProbe } from '../../releases/route-probes.ts';
+import { isBeingRestarted } from '../../stacks/commands/rules/commands.ts';
+import { failedProbes, type FailedProbe } from '../../stacks/release/rules/route-probes.ts';
 import {
   activeRelease,
   currentRelease,
   previousRelease,
   servicesOfStack,
   stackOf,
-} from '../../specs/stack.ts';
+} from '../../stacks/rules/stack.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';

@@ -25,7 +25,7 @@ import { seeExplain, stuckTasks, suggestedChange, type StuckScope } from './stuc
 import { lastExitOf } from '../../specs/exits.ts';
 import { isServing, hasCrashed, isKnownToWork, lacksEngine } from '../../specs/serving.ts';
 import { isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
-import { isFinishedOneShot } from '../../releases/current-condition.ts';
+import { isFinishedOneShot } from '../../stacks/release/rules/current-condition.ts';
 import { isDown } from '../../store/node-status.ts';
 import { courseOf, isParked } from '../../lifecycle/course.ts';
 import { whyKept } from '../../lifecycle/kept-database.ts';
@@ -33,8 +33,8 @@ import { deadlines } from '../../deadlines.ts';
 import { drainObstacle } from '../explain/drain-wait.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
-import { deployedStack } from '../../specs/deployed.ts';
-import { shortName } from '../../specs/stack.ts';
+import { deployedStack } from '../../stacks/rules/deployed.ts';
+import { shortName } from '../../stacks/rules/stack.ts';
 import { relapseText, hasRelapsed } from '../../specs/readiness.ts';
 
 const hourMs = 3_600_000;

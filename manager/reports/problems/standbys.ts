@@ -3,7 +3,7 @@ import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { missingDrbdText } from '../../../common/pure/newest-kernel.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { Table, TaskState } from '../../../proto/gen/objects.ts';
-import { isOfStopped } from '../../specs/stopped.ts';
+import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

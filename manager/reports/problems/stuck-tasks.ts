@@ -18,7 +18,7 @@ import {
   lastExitOf,
   wasInterrupted,
 } from '../../specs/exits.ts';
-import { isDeployed } from '../../specs/deployed.ts';
+import { isDeployed } from '../../stacks/rules/deployed.ts';
 import { taskCode } from '../../specs/task-code.ts';
 import { hasCrashed, keepsExiting, lacksEngine } from '../../specs/serving.ts';
 import { isDown } from '../../store/node-status.ts';

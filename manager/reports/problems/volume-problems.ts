@@ -53,7 +53,7 @@ import { isLive, isUnplaced, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupProblems } from './backup-problems.ts';
 import { writerFindings } from './writers.ts';
-import { isOfStopped } from '../../specs/stopped.ts';
+import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import { isDown } from '../../store/node-status.ts';
 import { orMove } from '../../volumes/rules/remedies.ts';
 

@@ -21,7 +21,7 @@ import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
-import { isOfStopped } from '../../specs/stopped.ts';
+import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import { candidatesOf, rivalryOf, type Candidate } from '../../volumes/rules/databases/servers.ts';
 
 type Finding = Omit<VolumeProblem, 'Services'>;

@@ -2,7 +2,7 @@ import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { backupRepository } from '../../backups/rules/backups.ts';
 import type { StoreView } from '../../store/view.ts';
-import { deployedStack } from '../../specs/deployed.ts';
+import { deployedStack } from '../../stacks/rules/deployed.ts';
 
 export const nightly = '0 3 * * *';
 export const setLocation = 'shoal volume repository set s3:HOST/BUCKET --env-file s3.env';

@@ -7,7 +7,7 @@ import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { StandbyOrder } from '../../../proto/ports/standby-api.ts';
 import { refuserOf } from '../../operations/ruling.ts';
 import type { Change } from '../../proposer/submit.ts';
-import { stacksOfVolume } from '../../releases/owners.ts';
+import { stacksOfVolume } from '../../stacks/plan/rules/owners.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';

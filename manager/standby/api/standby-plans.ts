@@ -1,7 +1,7 @@
 // Describes changes of standbys, for the plan of a release and for `shoal volume standby`.
 import { Table } from '../../../proto/gen/objects.ts';
 import type { PlannedStandby } from '../../../proto/http/standbys.ts';
-import { keptCheckpoints } from '../../specs/stack.ts';
+import { keptCheckpoints } from '../../stacks/rules/stack.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName, nodeName } from '../../volumes/rules/copies.ts';

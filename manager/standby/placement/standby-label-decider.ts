@@ -2,7 +2,7 @@ import { Facet, Table } from '../../../proto/gen/objects.ts';
 import { refuserOf } from '../../operations/ruling.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
-import { activeRelease, isMember, partsOf, stackOf } from '../../specs/stack.ts';
+import { activeRelease, isMember, partsOf, stackOf } from '../../stacks/rules/stack.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import {
   noDecision,

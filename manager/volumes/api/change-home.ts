@@ -26,7 +26,7 @@ import { changedMeanwhile, checkAnswered, checkToken, checkUnchanged } from './c
 import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
 import { isPairLost, refuseIfPairSurvives, setPlainHome } from '../../standby/rules/lost.ts';
 import { adoptableImages, adoptImage } from '../../standby/api/adopt-image.ts';
-import { missedFields, runsAfter } from '../../releases/missed-jobs.ts';
+import { missedFields, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import { isLeftover } from './remove-copies.ts';
 import { holdsData } from '../rules/vanished.ts';
 

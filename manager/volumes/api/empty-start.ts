@@ -14,7 +14,7 @@ import { isJobSpec } from '../../store/job.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';
-import type { PlanDraft } from '../../controlapi/stacks/draft.ts';
+import type { PlanDraft } from '../../stacks/plan/draft.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { holdText, vanishedHold } from '../rules/holds.ts';

@@ -22,7 +22,7 @@ import {
 import { listedKept } from '../../standby/api/remove-pair.ts';
 import { isLeaving } from '../../standby/rules/conversions.ts';
 import { isInSync } from '../../standby/rules/pairs.ts';
-import { keptCheckpoints } from '../../specs/stack.ts';
+import { keptCheckpoints } from '../../stacks/rules/stack.ts';
 
 /** Volumes that are pruned at once. It stays below `maxNodeCalls`. */
 const batchSize = 8;

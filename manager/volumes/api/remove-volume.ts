@@ -15,7 +15,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
 import { submitAnyway, type Change } from '../../proposer/submit.ts';
-import { endSeedChange } from '../../trees/tree-changes.ts';
+import { endSeedChange } from '../../stacks/files/tree-changes.ts';
 import { checkAnswered, checkToken, checkUnchanged } from './checks.ts';
 import { isLeftover, listedCopies, removeLeftovers, removeNamed } from './remove-copies.ts';
 import { surveyVolume, type Survey, type VolumeParts } from './survey.ts';

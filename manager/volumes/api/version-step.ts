@@ -3,12 +3,12 @@ import { attempt, isShoalError, refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { UpdateState } from '../../../proto/gen/objects.ts';
 import { deadlines } from '../../deadlines.ts';
-import { dataOfSpec } from '../../releases/data-record.ts';
-import { changesImage, databaseData } from '../../releases/database-changes.ts';
+import { dataOfSpec } from '../../stacks/data/rules/data-record.ts';
+import { changesImage, databaseData } from '../../stacks/data/rules/database-changes.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
-import { shortName, stackOf } from '../../specs/stack.ts';
-import { findStep } from '../../controlapi/stacks/find-step.ts';
-import type { Nodes } from '../../controlapi/stacks/local-images.ts';
+import { shortName, stackOf } from '../../stacks/rules/stack.ts';
+import { findStep } from '../../stacks/plan/find-step.ts';
+import type { Nodes } from '../../stacks/plan/local-images.ts';
 import {
   admitService,
   type AdmissionParts,

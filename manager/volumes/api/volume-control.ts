@@ -28,7 +28,7 @@ import { surveyVolume, surveyVolumes, type VolumeParts } from './survey.ts';
 import { undoRestore } from '../../backups/volume-restore/undo-restore.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
-import { ownsVolume } from '../../releases/owners.ts';
+import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
 import { freshView } from '../../controlapi/fresh-view.ts';
 import { foreignNameMask } from '../../access/scope/masks.ts';
 import { withMasked } from '../../access/stack-tokens/scoped-releases.ts';

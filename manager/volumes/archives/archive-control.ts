@@ -24,7 +24,7 @@ import { volumeLabels } from '../../backups/volume-restore/restore-runner.ts';
 import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
 import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { earlierImport, exportNode, importNode, perNodeWarnings } from './archive-plan.ts';
-import { stacksOfVolume } from '../../releases/owners.ts';
+import { stacksOfVolume } from '../../stacks/plan/rules/owners.ts';
 import { checkMayFill } from '../../access/scope/volumes.ts';
 import { restoredPair } from '../../backups/volume-restore/pair-restore.ts';
 import { deadlines } from '../../deadlines.ts';

@@ -30,7 +30,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { describeImpairment, healthOf, isStalled } from '../../lifecycle/node-health.ts';
 import { onVolumes, rulingOn } from '../../operations/ruling.ts';
 import { wouldFit } from '../../scheduler/has-room.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import { checkVolumes } from '../transition/check.ts';
 

@@ -12,7 +12,7 @@ import type { Activity } from '../../operations/activity.ts';
 import { onVolumes, readsOf, rulingOn } from '../../operations/ruling.ts';
 import { isServing } from '../../operations/work.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { partsOf, serviceOfPart } from '../../specs/stack.ts';
+import { partsOf, serviceOfPart } from '../../stacks/rules/stack.ts';
 import { taskCode } from '../../specs/task-code.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { Draft } from '../../store/decider.ts';

@@ -1,5 +1,5 @@
 // Which volumes may be deleted with a preview, as far as the store knows. Only a node can prove who created a copy.
-import { isNamedAfter } from '../../../common/pure/previews.ts';
+import { isNamedAfter } from '../../../common/pure/stacks/previews.ts';
 import { Table, type Preview } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';

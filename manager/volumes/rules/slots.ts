@@ -14,7 +14,7 @@ import { mountingKey, volumeKey, type SlotRow } from '../../store/tables/slots.t
 import { stackKey } from '../../store/tables/stacks.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isDeployed } from '../../specs/deployed.ts';
+import { isDeployed } from '../../stacks/rules/deployed.ts';
 
 const hostnameLengthMax = 63;
 const none: readonly never[] = [];

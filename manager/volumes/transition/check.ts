@@ -10,7 +10,7 @@ import type { Finding, Rule, Transition } from './transition.ts';
 import { unsharedVolumes } from './unshared.ts';
 import { containerData, stoppedContainers } from './container-data.ts';
 import { partialMoves, partialRestores } from './relocation.ts';
-import { knownImages } from '../../releases/data-record.ts';
+import { knownImages } from '../../stacks/data/rules/data-record.ts';
 import type { StoreView } from '../../store/view.ts';
 
 const rules: readonly Rule[] = [

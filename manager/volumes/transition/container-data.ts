@@ -1,7 +1,7 @@
 // Changes that would delete a database which lies in a container.
 import { isExcludedBy } from '../../lifecycle/fitness.ts';
 import { acceptCommand, mayLoseContainers, whyKept } from '../../lifecycle/kept-database.ts';
-import { mountsOf } from '../../releases/data-record.ts';
+import { mountsOf } from '../../stacks/data/rules/data-record.ts';
 import { joinedServiceIds } from '../../specs/shares.ts';
 import { isLive } from '../../store/task-state.ts';
 import {

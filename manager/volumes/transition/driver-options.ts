@@ -2,7 +2,7 @@
 import { optionsChecksum } from '../../../common/pure/volumes/volume-options.ts';
 import { MountType, type Mount } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
-import { mountsOf } from '../../releases/data-record.ts';
+import { mountsOf } from '../../stacks/data/rules/data-record.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf } from '../rules/copies.ts';
 import { membersOf, type Finding, type Transition } from './transition.ts';

@@ -11,9 +11,9 @@ import {
   mountsOf,
   placeOf,
   writtenBy,
-} from '../../releases/data-record.ts';
-import { otherOwnerOf } from '../../releases/stack-volumes.ts';
-import { stackOf } from '../../specs/stack.ts';
+} from '../../stacks/data/rules/data-record.ts';
+import { otherOwnerOf } from '../../stacks/data/rules/stack-volumes.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { isHostPath } from '../rules/policy.ts';
 import { disposablePaths, imageVolumesOf } from '../rules/slots.ts';
 import {

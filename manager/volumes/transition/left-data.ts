@@ -1,8 +1,8 @@
 // What the rules know and ask about data that a service leaves behind.
 import type { DataMount } from '../../../proto/gen/objects.ts';
 import { newMount, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { dataRecord, mountsOf } from '../../releases/data-record.ts';
-import { overlaps } from '../../releases/host-paths.ts';
+import { dataRecord, mountsOf } from '../../stacks/data/rules/data-record.ts';
+import { overlaps } from '../../stacks/data/rules/host-paths.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf, homeName } from '../rules/copies.ts';
 import { volumeRow } from '../rules/users.ts';

@@ -11,10 +11,10 @@ import { replicasUnder } from '../../store/replicas.ts';
 import type { StoreView } from '../../store/view.ts';
 import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
 import { newDataMount, Table, type DataMount } from '../../../proto/gen/objects.ts';
-import { shortName } from '../../specs/stack.ts';
+import { shortName } from '../../stacks/rules/stack.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { askToLeave, formerData, isMountedBy, isObserved, whereIs } from './left-data.ts';
-import { isStored } from '../../releases/data-record.ts';
+import { isStored } from '../../stacks/data/rules/data-record.ts';
 
 /** Asks before a new name or host name makes a service start empty. */
 export function* formerNames(transition: Transition): Iterable<Finding> {

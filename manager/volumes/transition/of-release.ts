@@ -1,6 +1,6 @@
 // The transitions of a stored release.
 import { PartAction, StepState, type Release } from '../../../proto/gen/objects.ts';
-import { isMember, partsOf, serviceOfPart } from '../../specs/stack.ts';
+import { isMember, partsOf, serviceOfPart } from '../../stacks/rules/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { ServiceChange, Transition } from './transition.ts';
 

@@ -1,6 +1,6 @@
-import { mountsOf } from '../../releases/data-record.ts';
-import { otherOwnerOf } from '../../releases/stack-volumes.ts';
-import { stackOf } from '../../specs/stack.ts';
+import { mountsOf } from '../../stacks/data/rules/data-record.ts';
+import { otherOwnerOf } from '../../stacks/data/rules/stack-volumes.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
 import { runsAsPreview } from '../rules/previews.ts';
 import { membersOf, type Finding, type Transition } from './transition.ts';
 

@@ -6,7 +6,7 @@ import {
   type Mount,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
-import { unappliedWarning } from '../../releases/file-conflicts.ts';
+import { unappliedWarning } from '../../stacks/files/rules/file-conflicts.ts';
 import { isExclusive, localMountsOf } from '../rules/mounts.ts';
 import { describeVolume, labelledPolicy } from '../rules/policy.ts';
 import { imageVolumesOf } from '../rules/slots.ts';

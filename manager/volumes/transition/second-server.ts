@@ -15,8 +15,8 @@ import { membersOf, type Finding, type ServiceChange, type Transition } from './
 import { isAllowed } from './replicas.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { dataRecord } from '../../releases/data-record.ts';
-import { servicesOfStack, stackOf } from '../../specs/stack.ts';
+import { dataRecord } from '../../stacks/data/rules/data-record.ts';
+import { servicesOfStack, stackOf } from '../../stacks/rules/stack.ts';
 
 /** Refuses a second server in any stack, and asks if only a path suggests one. Two that run already are only warned about. */
 export function* secondServers(transition: Transition): Iterable<Finding> {

@@ -1,6 +1,6 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { maxTreeBytes } from '../../../common/pure/file-tree.ts';
+import { maxTreeBytes } from '../../../common/pure/stacks/file-tree.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { Semaphore } from '../../../common/run/semaphore.ts';
 import { authorizeSeed } from '../../../manager/access/roles/operator-services.ts';

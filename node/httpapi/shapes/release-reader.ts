@@ -1,9 +1,9 @@
 import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
-import { checkpointSecondsMax } from '../../../common/pure/checkpoint-limits.ts';
+import { checkpointSecondsMax } from '../../../common/pure/stacks/checkpoint-limits.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
-import { plainRemote } from '../../../common/pure/git-remote.ts';
+import { plainRemote } from '../../../common/pure/stacks/git-remote.ts';
 import { newStackOrigin, type StackOrigin } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
@@ -15,7 +15,7 @@ import { readNetworkSpec } from './network-reader.ts';
 import { readSecretInput } from './secret.ts';
 import { readServiceSpec } from './service-spec-reader.ts';
 import { readGroup } from './group-reader.ts';
-import { previewSecondsMax } from '../../../common/pure/previews.ts';
+import { previewSecondsMax } from '../../../common/pure/stacks/previews.ts';
 
 /** Services, networks, secrets or configs of one release. One change set starts it, and one prunes. */
 const objectsMax = 200;

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { composeHost } from '../../../cli/commands/compose/platform/compose-host.ts';
-import { projectDisk } from '../../../cli/commands/stack/platform/project-disk.ts';
-import { prepareProject } from '../../../cli/commands/stack/project.ts';
+import { projectDisk } from '../../../cli/commands/stacks/platform/project-disk.ts';
+import { prepareProject } from '../../../cli/commands/stacks/project.ts';
 import { loadCompose } from '../../../cli/compose/load/load.ts';
-import { decodeTree } from '../../../common/pure/file-tree.ts';
+import { decodeTree } from '../../../common/pure/stacks/file-tree.ts';
 
 /** A service is its list of volumes, or its keys. Returns a function that runs a shell line and deploys. */
 function project(given, classes = {}) {

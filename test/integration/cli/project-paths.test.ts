@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { lostData } from '../../../cli/compose/paths/classify.ts';
 import { readProjectPaths } from '../../../cli/compose/paths/project-paths.ts';
-import { staleCheckoutNotes } from '../../../cli/commands/stack/notes.ts';
-import { projectDisk } from '../../../cli/commands/stack/platform/project-disk.ts';
-import { decodeTree, maxTreeBytes } from '../../../common/pure/file-tree.ts';
+import { staleCheckoutNotes } from '../../../cli/commands/stacks/notes.ts';
+import { projectDisk } from '../../../cli/commands/stacks/platform/project-disk.ts';
+import { decodeTree, maxTreeBytes } from '../../../common/pure/stacks/file-tree.ts';
 
 /** Writes a project with a space in its path. A name that ends in a slash is a directory. */
 function project(files, tracked) {

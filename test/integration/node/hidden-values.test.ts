@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { request } from 'node:https';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { encodeTree } from '../../../common/pure/file-tree.ts';
+import { encodeTree } from '../../../common/pure/stacks/file-tree.ts';
 import { allRoutes } from '../../../node/httpapi/route-table.ts';
 import { VirtualClock } from '../../lib/fakes/virtual-clock.ts';
 import { runShoal } from '../cli/lib/run.ts';

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { imageFileName } from '../../../common/ports/backup-stream.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { holdingChange } from '../../../manager/images/pushed/pushed-image.ts';
-import { holderChange, uploadChange } from '../../../manager/trees/tree-changes.ts';
+import { holderChange, uploadChange } from '../../../manager/stacks/files/tree-changes.ts';
 import { newestLevel } from '../../../manager/store/levels.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { backupRepositoryId } from '../../../manager/store/tables/backup-repositories.ts';

@@ -2,8 +2,8 @@
 import { onTestFinished } from 'vitest';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { LeaderWriter } from '../../../manager/leader/leader-writer.ts';
-import { latestRelease, putRelease } from '../../../manager/specs/stack.ts';
-import { withDataRollbacks } from '../../../manager/volumes/backup/rollback-runner.ts';
+import { latestRelease, putRelease } from '../../../manager/stacks/rules/stack.ts';
+import { withDataRollbacks } from '../../../manager/stacks/rollback/rollback-runner.ts';
 import { VolumeKeeper } from '../../../manager/volumes/volume-keeper.ts';
 import { decodeBackupJob } from '../../../proto/gen/backups.ts';
 import {

@@ -12,7 +12,7 @@ import type { Leadership } from '../../../manager/consensus/port.ts';
 import type { Peers } from '../../../manager/consensus/peers.ts';
 import type { Bootstrap } from '../../../manager/bootstrap/bootstrap.ts';
 import { PeerAdmission } from '../../../manager/consensus/peer-admission.ts';
-import { TreeArchives } from '../../../manager/trees/tree-archives.ts';
+import { TreeArchives } from '../../../manager/stacks/files/tree-archives.ts';
 import { Manager } from '../../../manager/manager.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { consensusAddress } from '../../../manager/membership/addresses.ts';

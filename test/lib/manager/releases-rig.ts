@@ -4,8 +4,8 @@ import { translateProject } from '../../../cli/compose/translate/translate.ts';
 import { systemCalendar } from '../../../common/platform/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { ControlApi } from '../../../manager/controlapi/control-api.ts';
-import { ReleaseDecider } from '../../../manager/releases/driver/release-decider.ts';
-import { OneOffDecider } from '../../../manager/releases/driver/one-off-decider.ts';
+import { ReleaseDecider } from '../../../manager/stacks/release/release-decider.ts';
+import { OneOffDecider } from '../../../manager/stacks/one-offs/one-off-decider.ts';
 import { standardDeciders } from '../../../manager/deciders.ts';
 import { assignmentOf } from '../../../manager/agents/dispatcher/assignment.ts';
 import { identityChange } from '../../../manager/agents/dispatcher/slot-identity.ts';
@@ -42,10 +42,10 @@ import { context, ControlRig } from './control-rig.ts';
 import { putValue } from './store-fixture.ts';
 import { StoreProposer } from './store-proposer.ts';
 import { Disturbances } from '../../../manager/orchestrator/verdict/disturbances.ts';
-import { checkpointDraft, takingRelease } from '../../../manager/releases/checkpoints/steps.ts';
-import { checkpointScope } from '../../../manager/releases/checkpoints/scope.ts';
+import { checkpointDraft, takingRelease } from '../../../manager/stacks/checkpoints/rules/steps.ts';
+import { checkpointScope } from '../../../manager/stacks/checkpoints/rules/scope.ts';
 import { putOperation, volumesOfOperation } from '../../../manager/volumes/rules/changes.ts';
-import { activeRelease, lastGood } from '../../../manager/specs/stack.ts';
+import { activeRelease, lastGood } from '../../../manager/stacks/rules/stack.ts';
 
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
 

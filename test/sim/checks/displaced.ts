@@ -2,7 +2,7 @@ import type { TaskRow } from '../../../manager/store/rows.ts';
 import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
 import { VolumeOperationState, DataPhase } from '../../../proto/gen/objects.ts';
 import { homedVolumes, mountedVolumes } from '../volumes/services.ts';
-import { activeRelease, stackOf } from '../../../manager/specs/stack.ts';
+import { activeRelease, stackOf } from '../../../manager/stacks/rules/stack.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 
 /** True if a placed task must stop because an operation needs its copy at rest, or its home is another node. */

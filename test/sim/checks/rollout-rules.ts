@@ -28,7 +28,7 @@ import type { Complain } from './task-rules.ts';
 import type { TimeMap } from '../../../manager/store/time/stored-times.ts';
 import { stepAll } from './stepped.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
-import { activeRelease, stackOf } from '../../../manager/specs/stack.ts';
+import { activeRelease, stackOf } from '../../../manager/stacks/rules/stack.ts';
 import { VerbLabel } from '../../../common/pure/labels.ts';
 
 /**

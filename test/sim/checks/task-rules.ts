@@ -1,4 +1,4 @@
-import { activeRelease, stackOf } from '../../../manager/specs/stack.ts';
+import { activeRelease, stackOf } from '../../../manager/stacks/rules/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { isActiveRun } from '../../../manager/store/job.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';

@@ -1,6 +1,6 @@
 import { outcomeOf } from '../../../manager/operations/table.ts';
 import { isScheduled } from '../../../manager/specs/cron-labels.ts';
-import { activeRelease, stackOf } from '../../../manager/specs/stack.ts';
+import { activeRelease, stackOf } from '../../../manager/stacks/rules/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { isDown } from '../../../manager/store/node-status.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';

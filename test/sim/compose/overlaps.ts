@@ -1,4 +1,4 @@
-import { activeRelease } from '../../../manager/specs/stack.ts';
+import { activeRelease } from '../../../manager/stacks/rules/stack.ts';
 import { Table, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { describeStep, type Moment, type Step } from '../../walk/plan.ts';
 import { stacks } from '../../walk/project.ts';

@@ -10,10 +10,10 @@ import { CliError, type CommandContext, type DaemonApi } from '../../../cli/comm
 import { runEnvSet } from '../../../cli/commands/env/env.ts';
 import { runNodeDrain } from '../../../cli/commands/node/drain.ts';
 import { runNodeUpdate } from '../../../cli/commands/node/update.ts';
-import { runDeploy } from '../../../cli/commands/stack/deploy.ts';
-import { runStackMaintenance } from '../../../cli/commands/stack/maintenance.ts';
-import { runStackRm } from '../../../cli/commands/stack/remove.ts';
-import { runStackRollback } from '../../../cli/commands/stack/stacks.ts';
+import { runDeploy } from '../../../cli/commands/stacks/deploy.ts';
+import { runStackMaintenance } from '../../../cli/commands/stacks/maintenance.ts';
+import { runStackRm } from '../../../cli/commands/stacks/remove.ts';
+import { runStackRollback } from '../../../cli/commands/stacks/stacks.ts';
 import { runOutdated, runStackUpdate } from '../../../cli/commands/images/updates.ts';
 import { runVolumeBackup } from '../../../cli/commands/backups/volume-backups.ts';
 import { runVolumeAdopt, runVolumeRecover } from '../../../cli/commands/volumes/home.ts';

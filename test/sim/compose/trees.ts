@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 
 import type { MountBody } from '../../../common/ports/engine-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { TreeEntry } from '../../../common/pure/file-tree.ts';
+import type { TreeEntry } from '../../../common/pure/stacks/file-tree.ts';
 import type { TreeHost } from '../../../worker/volumes/trees/port.ts';
 import { notFaked } from '../../lib/fakes/not-faked.ts';
 import type { NodeCopies } from '../volumes/node-copies.ts';

@@ -1,5 +1,5 @@
 import { imageOf } from '../../../manager/images/rules/image-fetch.ts';
-import { activeRelease, stackOf } from '../../../manager/specs/stack.ts';
+import { activeRelease, stackOf } from '../../../manager/stacks/rules/stack.ts';
 import type { ServiceEvent, StoreEvent } from '../../../manager/store/events.ts';
 import { CheckpointState, Table, type Release } from '../../../proto/gen/objects.ts';
 import type { Command } from '../../walk/commands.ts';

@@ -1,5 +1,5 @@
-import { failureAdvice } from '../../../manager/releases/checkpoints/advice.ts';
-import { activeRelease, partsOf } from '../../../manager/specs/stack.ts';
+import { failureAdvice } from '../../../manager/stacks/checkpoints/rules/advice.ts';
+import { activeRelease, partsOf } from '../../../manager/stacks/rules/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 import type { StoreView } from '../../../manager/store/view.ts';

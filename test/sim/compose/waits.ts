@@ -1,6 +1,6 @@
 import { awaitedByDrain } from '../../../manager/operations/turns.ts';
 import { isAtWork } from '../../../manager/operations/work.ts';
-import { activeRelease } from '../../../manager/specs/stack.ts';
+import { activeRelease } from '../../../manager/stacks/rules/stack.ts';
 import { isLive, isTerminal, taskError } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
 import { activeOperation, begunOperation } from '../../../manager/volumes/rules/changes.ts';

@@ -2,7 +2,7 @@
 import type { Random } from '../../../common/pure/random.ts';
 import { routeLookup } from '../../../manager/specs/access-guards.ts';
 import { servedRoutes } from '../../../manager/specs/routes.ts';
-import { latestRelease } from '../../../manager/specs/stack.ts';
+import { latestRelease } from '../../../manager/stacks/rules/stack.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { Visitor } from '../clients/visitor.ts';
 import { SimApi } from '../compose/api.ts';

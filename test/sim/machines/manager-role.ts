@@ -11,7 +11,7 @@ import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import type { Leadership } from '../../../manager/consensus/port.ts';
 import { Manager } from '../../../manager/manager.ts';
 import type { ManagerParts } from '../../../manager/parts.ts';
-import { TreeArchives } from '../../../manager/trees/tree-archives.ts';
+import { TreeArchives } from '../../../manager/stacks/files/tree-archives.ts';
 import type { LocalManager, ManagerLaunch } from '../../../node/roles/port.ts';
 import { fixedEntropy, testCipher } from '../../lib/manager/consensus.ts';
 import { noSigner } from '../../lib/fakes/no-signer.ts';

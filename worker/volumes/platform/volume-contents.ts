@@ -9,7 +9,7 @@ import {
   isSqliteHeader,
   mayBeSqlite,
 } from '../../../common/pure/volumes/databases.ts';
-import { maxTreeEntries } from '../../../common/pure/file-tree.ts';
+import { maxTreeEntries } from '../../../common/pure/stacks/file-tree.ts';
 import { unless } from './file-errors.ts';
 import { hold, openBeneath, pathIn } from './trees/beneath.ts';
 import { readShipped, recordName } from './trees/shipped-record.ts';

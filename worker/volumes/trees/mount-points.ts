@@ -1,5 +1,5 @@
 // The engine cannot create a mount point inside a read-only mount, so a read-only tree brings them along.
-import type { TreeEntry } from '../../../common/pure/file-tree.ts';
+import type { TreeEntry } from '../../../common/pure/stacks/file-tree.ts';
 
 export interface MountPoint {
   readonly path: string;

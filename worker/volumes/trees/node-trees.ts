@@ -11,7 +11,7 @@ import {
   filesAnswer,
   keptNotice,
   waitingForFiles,
-} from '../../../common/pure/tree-mounts.ts';
+} from '../../../common/pure/stacks/tree-mounts.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';

@@ -1,6 +1,6 @@
 import type { Reclaimer } from '../../../common/ports/disk-room.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import type { TreeEntry } from '../../../common/pure/file-tree.ts';
+import type { TreeEntry } from '../../../common/pure/stacks/file-tree.ts';
 import type { Ownership } from '../../../common/pure/volumes/mount-owners.ts';
 
 export interface FileWork {

@@ -1,4 +1,4 @@
-import { cleanTarget } from '../../../common/pure/tree-mounts.ts';
+import { cleanTarget } from '../../../common/pure/stacks/tree-mounts.ts';
 import type { Assignment, TaskReport } from '../../../proto/gen/dispatcher.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import type { TreeMount } from '../../../proto/gen/specs.ts';

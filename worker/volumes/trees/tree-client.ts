@@ -8,8 +8,8 @@ import {
   maxTreeBytes,
   setIdBits,
   type TreeEntry,
-} from '../../../common/pure/file-tree.ts';
-import { treeStream, waitingForFiles } from '../../../common/pure/tree-mounts.ts';
+} from '../../../common/pure/stacks/file-tree.ts';
+import { treeStream, waitingForFiles } from '../../../common/pure/stacks/tree-mounts.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 import {
   newEndSeedRequest,
@@ -19,7 +19,12 @@ import {
 import { seedsClient } from '../../../proto/rpc/trees.ts';
 import type { FileWork, TreeHost } from './port.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { applyPatch, chunkId, chunksOf, minPatchedBytes } from '../../../common/pure/tree-patch.ts';
+import {
+  applyPatch,
+  chunkId,
+  chunksOf,
+  minPatchedBytes,
+} from '../../../common/pure/stacks/tree-patch.ts';
 
 export interface TreeManager extends StreamOpener {
   /** The channel to the session's manager. */

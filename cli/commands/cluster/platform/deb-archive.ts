@@ -1,4 +1,4 @@
-import { isFinderFile } from '../../../../common/pure/finder-files.ts';
+import { isFinderFile } from '../../../../common/pure/stacks/finder-files.ts';
 import { blockBytes, padded, tarHeader } from '../../../../common/run/image-archive/tar.ts';
 
 const fs = process.getBuiltinModule('node:fs/promises');

@@ -21,7 +21,7 @@ import {
   type ProblemGroup,
 } from '../../../../proto/http/problem-groups.ts';
 import type { StackMaintenance } from '../../../../proto/http/routes.ts';
-import { maintenanceText } from '../../stack/render/maintenance.ts';
+import { maintenanceText } from '../../stacks/render/maintenance.ts';
 
 /** Maximum number of problems that `status` lists; the rest are only counted. */
 const problemsMax = 20;

@@ -5,7 +5,7 @@ import { slotsUsing } from '../../../volumes/rules/users.ts';
 import { dependenciesOf } from '../../../store/dependency-label.ts';
 import type { ServiceRow } from '../../../store/rows.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { currentRelease, partsOf, serviceOfPart, stackOf } from '../../../specs/stack.ts';
+import { currentRelease, partsOf, serviceOfPart, stackOf } from '../../../stacks/rules/stack.ts';
 
 /** The pending dumps of the databases that the service can reach. A database does not wait, nor does what it depends on. */
 export function awaitedDumps(view: StoreView, service: ServiceRow): readonly PendingDump[] {

@@ -27,7 +27,7 @@ import { dependenciesOf } from '../../../store/dependency-label.ts';
 import type { NodeRow, ServiceRow } from '../../../store/rows.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { counted, nodeNameOf } from '../../../reports/timeline/names.ts';
-import { conditionOf } from '../../../releases/condition.ts';
+import { conditionOf } from '../../../stacks/release/rules/condition.ts';
 import {
   contentsOfService,
   describeContent,

@@ -4,7 +4,7 @@ import { backupRepository } from '../../rules/backups.ts';
 import { isRehearsal, isRestoring } from '../../../store/cluster-restore.ts';
 import { hasFeature } from '../../../store/levels.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { activeRelease } from '../../../specs/stack.ts';
+import { activeRelease } from '../../../stacks/rules/stack.ts';
 
 const tablesWithSpecs = [
   Table.apiTokens,

@@ -20,12 +20,18 @@ import { isLive, isPlaced, isUp } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { boundUses } from '../../../volumes/rules/mounts.ts';
 import { droppedVolumesOf } from '../../../volumes/rules/slots.ts';
-import { activeRelease, isMember, partsOf, serviceOfPart, stackOf } from '../../../specs/stack.ts';
+import {
+  activeRelease,
+  isMember,
+  partsOf,
+  serviceOfPart,
+  stackOf,
+} from '../../../stacks/rules/stack.ts';
 import { healthOf, isStalled } from '../../../lifecycle/node-health.ts';
 import { imageOf } from '../../rules/image-fetch.ts';
 import { volumeRow } from '../../../volumes/rules/users.ts';
 import { archiveNeeds } from '../../pushed/rules/archive-needs.ts';
-import { entriesFor } from '../../../releases/data-record.ts';
+import { entriesFor } from '../../../stacks/data/rules/data-record.ts';
 import { hashesOf } from '../../../volumes/rules/file-trees.ts';
 
 /** The needs of each service of a release that has not taken its first step. One that only adds services stops nothing, and needs only the images that may change which data a service gets. */

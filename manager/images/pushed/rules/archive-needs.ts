@@ -8,7 +8,7 @@ import type { NodeRow } from '../../../store/rows.ts';
 import type { PartRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { versionsWithId } from '../../../backups/cluster/rules/contents.ts';
-import { isMember } from '../../../specs/stack.ts';
+import { isMember } from '../../../stacks/rules/stack.ts';
 
 /** The share of a release's timeout that it waits for an archive. It then continues without one. */
 const waitShare = 0.25;

@@ -2,7 +2,7 @@ import { asId } from '../../../../common/pure/ids.ts';
 import { digestOf } from '../../../../common/pure/images/image-reference.ts';
 import { isTerminal, isUp } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { keptSpecs } from '../../../specs/stack.ts';
+import { keptSpecs } from '../../../stacks/rules/stack.ts';
 import { nodeIs } from '../../../store/node-status.ts';
 
 /** The names of the services that run a pushed image or can roll back to it, by `name:tag@id`. */

@@ -30,7 +30,7 @@ import type { PartRow, StackRow } from '../../../store/tables/stacks.ts';
 import { isLive } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { nodeName } from '../../../volumes/rules/copies.ts';
-import { currentRelease, servicesOfStack } from '../../../specs/stack.ts';
+import { currentRelease, servicesOfStack } from '../../../stacks/rules/stack.ts';
 import { isSetByHand, tagGroups, type TagGroup, type TagMember } from './tags.ts';
 
 /** Bounds of a stack's record. */

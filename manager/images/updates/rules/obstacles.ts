@@ -15,10 +15,10 @@ import {
   containerCause,
   containerDatabases,
 } from '../../../volumes/rules/databases/seen-databases.ts';
-import { unrepairedFailure } from '../../../releases/checkpoints/retention.ts';
-import { serviceCondition } from '../../../releases/current-condition.ts';
-import { volumesOfStack } from '../../../releases/stack-volumes.ts';
-import { currentRelease, oneOffsOfStack, servicesOfStack } from '../../../specs/stack.ts';
+import { unrepairedFailure } from '../../../stacks/checkpoints/rules/retention.ts';
+import { serviceCondition } from '../../../stacks/release/rules/current-condition.ts';
+import { volumesOfStack } from '../../../stacks/data/rules/stack-volumes.ts';
+import { currentRelease, oneOffsOfStack, servicesOfStack } from '../../../stacks/rules/stack.ts';
 import { isSetByHand, type TagGroup } from './tags.ts';
 
 const maintenanceKinds: ReadonlySet<ProblemKind> = new Set(['node-draining', 'node-recovering']);

@@ -14,10 +14,13 @@ import type { ServiceRow } from '../../../store/rows.ts';
 import { tagKey } from '../../../store/tables/pushed-images.ts';
 import type { PartRow, StackRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { appliedReleases, recordedDependencies } from '../../../specs/compose-dependencies.ts';
+import {
+  appliedReleases,
+  recordedDependencies,
+} from '../../../stacks/rules/compose-dependencies.ts';
 import { imageOf } from '../../rules/image-fetch.ts';
-import { conditionOf } from '../../../releases/condition.ts';
-import { keptImageOf } from '../../../releases/kept-databases.ts';
+import { conditionOf } from '../../../stacks/release/rules/condition.ts';
+import { keptImageOf } from '../../../stacks/rollback/rules/kept-databases.ts';
 import {
   currentRelease,
   isMember,
@@ -25,7 +28,7 @@ import {
   servicesOfStack,
   shortName,
   stackOf,
-} from '../../../specs/stack.ts';
+} from '../../../stacks/rules/stack.ts';
 
 export interface TagMember {
   /** The service's name in the Compose file. */

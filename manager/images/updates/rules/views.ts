@@ -12,8 +12,8 @@ import {
 import type { ImageNotice, ServiceImage, TagNotice } from '../../../../proto/http/updates.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { dataRollbackAdvice, failureAdvice } from '../../../releases/checkpoints/advice.ts';
-import { keptReleases } from '../../../specs/stack.ts';
+import { dataRollbackAdvice, failureAdvice } from '../../../stacks/checkpoints/rules/advice.ts';
+import { keptReleases } from '../../../stacks/rules/stack.ts';
 import { hasImage, isChecked, isTried, laterImages, triedText } from './checks.ts';
 import { tagGroups, type TagGroup, type TagMember } from './tags.ts';
 

@@ -10,7 +10,7 @@ import { cleanPath, homedPaths } from '../policy.ts';
 import { withImageMounts } from '../slots.ts';
 import { commonMounts, databaseIn, directoryOf, isShipped, volumeOf } from './writers.ts';
 import { databaseAtPath } from '../../../../common/pure/volumes/databases.ts';
-import { isOfStopped } from '../../../specs/stopped.ts';
+import { isOfStopped } from '../../../stacks/rules/stopped.ts';
 import { isStoppedForReboot } from '../../../specs/exits.ts';
 import { isEndedOneOff } from '../../../specs/job.ts';
 import { isFenced } from '../../../standby/rules/fenced.ts';

@@ -3,7 +3,7 @@ import { runsOnlyTools, serverOfImage } from '../../../../common/pure/volumes/da
 import { splitImageReference } from '../../../../common/pure/images/image-reference.ts';
 import { containerPathOf } from '../../../../common/pure/volumes/image-volumes.ts';
 import type { Mount, ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { stackOf } from '../../../specs/stack.ts';
+import { stackOf } from '../../../stacks/rules/stack.ts';
 import { isJobSpec } from '../../../store/job.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { cleanPath } from '../policy.ts';

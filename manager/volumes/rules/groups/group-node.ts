@@ -1,6 +1,6 @@
 // Chooses the node of a placement group. The choice follows from the members' data, constraints and tasks, and is not stored.
 import { ReleaseState, TaskState } from '../../../../proto/gen/objects.ts';
-import { deployedStack } from '../../../specs/deployed.ts';
+import { deployedStack } from '../../../stacks/rules/deployed.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';

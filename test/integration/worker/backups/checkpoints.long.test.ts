@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { fillDisk } from '../../../lib/disk-owner.ts';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../common/platform/engine/client.ts';
-import { takeCheckpoint } from '../../../../manager/volumes/backup/take-checkpoint.ts';
+import { takeCheckpoint } from '../../../../manager/stacks/checkpoints/take-checkpoint.ts';
 import { newCheckpointJob } from '../../../../proto/gen/backups.ts';
 import { newCheckpointVolume } from '../../../../proto/gen/objects.ts';
 import { busyboxImage, loadBusyboxImage } from '../../lib/busybox-image.ts';

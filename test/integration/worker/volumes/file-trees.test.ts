@@ -15,7 +15,7 @@ import { readShipped } from '../../../../worker/volumes/platform/trees/shipped-r
 import { NodeTrees } from '../../../../worker/volumes/trees/node-trees.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { chunkIdsOf, manyFiles, treeOf, type Files } from '../../../lib/trees.ts';
-import { encodePatch } from '../../../../common/pure/tree-patch.ts';
+import { encodePatch } from '../../../../common/pure/stacks/tree-patch.ts';
 
 const { signal } = new AbortController();
 let root: string;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { ConnectionError } from '../../../../cli/commands/context.ts';
-import { warnOfMissingCertificates } from '../../../../cli/commands/stack/sites.ts';
+import { warnOfMissingCertificates } from '../../../../cli/commands/stacks/sites.ts';
 
 async function warnings(certificateAt) {
   const seen = { text: '', ms: 0 };

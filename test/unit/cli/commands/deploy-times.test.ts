@@ -3,9 +3,9 @@ import { hash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 
 import { CliError, DaemonError } from '../../../../cli/commands/context.ts';
-import { runDeploy } from '../../../../cli/commands/stack/deploy.ts';
-import { awaitSchedule, followRelease } from '../../../../cli/commands/stack/follow.ts';
-import { withTimer } from '../../../../cli/commands/stack/timed-deploy.ts';
+import { runDeploy } from '../../../../cli/commands/stacks/deploy.ts';
+import { awaitSchedule, followRelease } from '../../../../cli/commands/stacks/follow.ts';
+import { withTimer } from '../../../../cli/commands/stacks/timed-deploy.ts';
 import { StacksRig } from '../../../lib/stacks-rig.ts';
 
 const { signal } = new AbortController();

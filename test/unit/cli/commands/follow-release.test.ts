@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { followRelease } from '../../../../cli/commands/stack/follow.ts';
+import { followRelease } from '../../../../cli/commands/stacks/follow.ts';
 import { DaemonError } from '../../../../cli/commands/context.ts';
 
 test("a release's warnings are printed, also for an unchanged service", async () => {

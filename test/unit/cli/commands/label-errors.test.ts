@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { withLabelLines } from '../../../../cli/commands/stack/label-errors.ts';
+import { withLabelLines } from '../../../../cli/commands/stacks/label-errors.ts';
 import { loadSample } from '../../../lib/cli/compose-projects.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 

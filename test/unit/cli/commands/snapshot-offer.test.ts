@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { SnapshotOffer } from '../../../../cli/commands/stack/snapshot-offer.ts';
+import { SnapshotOffer } from '../../../../cli/commands/stacks/snapshot-offer.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const { signal } = new AbortController();

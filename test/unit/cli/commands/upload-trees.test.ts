@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
 import { DaemonError } from '../../../../cli/commands/context.ts';
-import { projectDisk as disk } from '../../../../cli/commands/stack/platform/project-disk.ts';
-import { uploadTrees } from '../../../../cli/commands/stack/upload-trees.ts';
-import { applyPatch, baseOfPatch } from '../../../../common/pure/tree-patch.ts';
+import { projectDisk as disk } from '../../../../cli/commands/stacks/platform/project-disk.ts';
+import { uploadTrees } from '../../../../cli/commands/stacks/upload-trees.ts';
+import { applyPatch, baseOfPatch } from '../../../../common/pure/stacks/tree-patch.ts';
 import { chunkIdsOf, manyFiles, treeOf } from '../../../lib/trees.ts';
 
 const [other, base, tree] = [{ a: '1' }, manyFiles(300), manyFiles(301)].map((one) => treeOf(one));

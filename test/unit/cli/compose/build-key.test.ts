@@ -7,7 +7,7 @@ import { DaemonError } from '../../../../cli/commands/context.ts';
 import { BaseImages } from '../../../../cli/commands/images/build/base-images.ts';
 import { cloneAdvice, readInputs } from '../../../../cli/commands/images/build/build-inputs.ts';
 import { TriggerWatch } from '../../../../cli/commands/images/build/trigger-watch.ts';
-import { projectDisk as disk } from '../../../../cli/commands/stack/platform/project-disk.ts';
+import { projectDisk as disk } from '../../../../cli/commands/stacks/platform/project-disk.ts';
 import { readRecipes } from '../../../../cli/compose/build/recipes.ts';
 import { dockerHost } from '../../../../cli/platform/docker-host.ts';
 

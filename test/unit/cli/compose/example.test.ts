@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { loadProject } from '../../../../cli/commands/compose/project.ts';
-import { prepareProject } from '../../../../cli/commands/stack/project.ts';
+import { prepareProject } from '../../../../cli/commands/stacks/project.ts';
 import { composeHost } from '../../../../cli/commands/compose/platform/compose-host.ts';
-import { projectDisk } from '../../../../cli/commands/stack/platform/project-disk.ts';
+import { projectDisk } from '../../../../cli/commands/stacks/platform/project-disk.ts';
 
 const directory = join(import.meta.dirname, '../../../../deploy/examples/visits');
 

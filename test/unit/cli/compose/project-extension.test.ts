@@ -1,8 +1,8 @@
 // The top-level `x-shoal`.
 import { expect, test } from 'vitest';
 
-import { projectDisk } from '../../../../cli/commands/stack/platform/project-disk.ts';
-import { prepareProject } from '../../../../cli/commands/stack/project.ts';
+import { projectDisk } from '../../../../cli/commands/stacks/platform/project-disk.ts';
+import { prepareProject } from '../../../../cli/commands/stacks/project.ts';
 import { loadSample } from '../../../lib/cli/compose-projects.ts';
 
 function notesOf(top: string, keys = 'image: shop, x-shoal: { drain: auto }'): readonly string[] {

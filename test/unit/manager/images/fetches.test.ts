@@ -6,7 +6,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { pushChange } from '../../../../manager/images/pushed/pushed-image.ts';
 import { Impairment, newImageVersion } from '../../../../proto/gen/objects.ts';
 import { FetchRig } from '../../../lib/manager/fetch-rig.ts';
-import { uploadChange } from '../../../../manager/trees/tree-changes.ts';
+import { uploadChange } from '../../../../manager/stacks/files/tree-changes.ts';
 
 const stack = (tag) => ({
   db: { image: `db:${tag}` },

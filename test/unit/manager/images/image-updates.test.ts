@@ -2,8 +2,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
-import { expendableOn } from '../../../../manager/releases/checkpoints/retention.ts';
-import { keptCheckpoints } from '../../../../manager/specs/stack.ts';
+import { expendableOn } from '../../../../manager/stacks/checkpoints/rules/retention.ts';
+import { keptCheckpoints } from '../../../../manager/stacks/rules/stack.ts';
 import { CheckpointState, Table } from '../../../../proto/gen/objects.ts';
 import {
   app,

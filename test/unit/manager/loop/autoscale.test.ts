@@ -1,6 +1,6 @@
 // Autoscaling through the whole control loop on virtual time, from the nodes' traffic reports to the tasks.
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
-import { conditionOf } from '../../../../manager/releases/condition.ts';
+import { conditionOf } from '../../../../manager/stacks/release/rules/condition.ts';
 import { FailingRoutes } from '../../../../manager/traffic/failing-routes.ts';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';

@@ -1,6 +1,6 @@
 // Updates and releases that are judged by their traffic, and canaries, with the real API, deciders, traffic table and balancing.
 import { clusterSamples } from '../../../../manager/reports/metrics/cluster-samples.ts';
-import { conditionOf } from '../../../../manager/releases/condition.ts';
+import { conditionOf } from '../../../../manager/stacks/release/rules/condition.ts';
 import { withReplicas } from '../../../../manager/store/replicas.ts';
 import { volumeSpec } from '../../../lib/manager/homes-rig.ts';
 import { describe, expect, test } from 'vitest';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { renderPlan } from '../../../../cli/commands/stack/render/stacks.ts';
+import { renderPlan } from '../../../../cli/commands/stacks/render/stacks.ts';
 import { withStandbys } from '../../../../manager/controlapi/services/standby-labels.ts';
 import { unmetStandbys } from '../../../../manager/standby/placement/unmet-standbys.ts';
-import { latestRelease, putRelease } from '../../../../manager/specs/stack.ts';
+import { latestRelease, putRelease } from '../../../../manager/stacks/rules/stack.ts';
 import {
   CheckpointState,
   newCheckpoint,
@@ -26,7 +26,7 @@ import {
 } from '../../../lib/manager/standby-label-rig.ts';
 import { systemCalendar as calendar } from '../../../../common/platform/calendar.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
-import { withLabelLines } from '../../../../cli/commands/stack/label-errors.ts';
+import { withLabelLines } from '../../../../cli/commands/stacks/label-errors.ts';
 import { loadSample } from '../../../lib/cli/compose-projects.ts';
 import { requestOf } from '../../../lib/manager/releases-rig.ts';
 

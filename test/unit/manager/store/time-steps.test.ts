@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 
 import { systemCalendar as calendar } from '../../../../common/platform/calendar.ts';
 import { clusterEvents } from '../../../../manager/controlapi/events/cluster-events.ts';
-import { checkpointKeptMs } from '../../../../manager/releases/checkpoints/retention.ts';
+import { checkpointKeptMs } from '../../../../manager/stacks/checkpoints/rules/retention.ts';
 import { Backlog } from '../../../../manager/reports/events/backlog.ts';
 import { EventRecorder } from '../../../../manager/reports/events/recorder.ts';
 import { aboutVolume } from '../../../../manager/reports/risks/finding.ts';

@@ -16,8 +16,8 @@ import {
 } from '../../../../manager/access/stack-tokens/scoped-reports.ts';
 import { createTokenChange } from '../../../../manager/access/tokens/api-token.ts';
 import { checkScope } from '../../../../manager/access/tokens/token-scope.ts';
-import { TreeControl } from '../../../../manager/controlapi/trees/tree-control.ts';
-import { uploadChange } from '../../../../manager/trees/tree-changes.ts';
+import { TreeControl } from '../../../../manager/stacks/files/tree-control.ts';
+import { uploadChange } from '../../../../manager/stacks/files/tree-changes.ts';
 import { authorizeSpec } from '../../../../manager/access/roles/operator-services.ts';
 import {
   newHostListener,

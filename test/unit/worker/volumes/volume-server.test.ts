@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
-import { previewLabel } from '../../../../common/pure/previews.ts';
+import { previewLabel } from '../../../../common/pure/stacks/previews.ts';
 import { newCopyRecord, type CopyRecord } from '../../../../proto/gen/objects.ts';
 import { VolumeServer } from '../../../../worker/volumes/volume-server.ts';
 import { signal, silent } from '../../../lib/worker/executor-world.ts';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { dirname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { runProgram } from '../../../../common/platform/programs.ts';
-import { maxTreeBytes, type TreeEntry } from '../../../../common/pure/file-tree.ts';
+import { maxTreeBytes, type TreeEntry } from '../../../../common/pure/stacks/file-tree.ts';
 import type { DiskRoom } from '../../../../common/ports/disk-room.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
 import type { FileWork } from '../../trees/port.ts';

@@ -21,7 +21,7 @@ import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import type { Clock } from '../../../../common/ports/clock.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { invalid } from '../../../../common/pure/errors.ts';
-import type { TreeEntry } from '../../../../common/pure/file-tree.ts';
+import type { TreeEntry } from '../../../../common/pure/stacks/file-tree.ts';
 import {
   hostIdOf,
   remappedRoot,

@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises';
-import type { TreeEntry } from '../../../../common/pure/file-tree.ts';
+import type { TreeEntry } from '../../../../common/pure/stacks/file-tree.ts';
 
 /** Sets the owner and the mode, in that order because `chown` clears the setuid bit, and syncs. */
 export async function settle(

@@ -26,7 +26,7 @@ import {
 import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { refused } from '../../../../common/pure/errors.ts';
-import { maxTreeBytes, type TreeEntry } from '../../../../common/pure/file-tree.ts';
+import { maxTreeBytes, type TreeEntry } from '../../../../common/pure/stacks/file-tree.ts';
 import type { CopyMode, CopyUpdate, FileWork, TreeSource } from '../../trees/port.ts';
 import { unless } from '../file-errors.ts';
 import { hold, openBeneath, openDirectory, pathIn } from './beneath.ts';

@@ -1,7 +1,7 @@
 // Work on many files, for a thread. A synchronous call costs a fraction of an asynchronous one.
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import type { TreeEntry } from '../../../../../common/pure/file-tree.ts';
+import type { TreeEntry } from '../../../../../common/pure/stacks/file-tree.ts';
 import { outOfReach, type OpenFile } from '../open-writers.ts';
 
 /** `O_PATH`, which leaves a device or a pipe untouched. */

@@ -1,0 +1,39 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { VolumeOperationState, newCheckpointCopy } from '../../../proto/gen/objects.ts';
+import { restoreOps } from '../../backups/volume-restore/restore-plan.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { readVolume, begunOperation } from '../../volumes/rules/changes.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { deadlineOf } from './rules/deadline.ts';
+import { memoryDraft } from './data-steps.ts';
+import type { Scope } from './steps.ts';
+import { nameChecksum } from '../../../common/pure/name-checksum.ts';
+import { type Stage, fatal, unfinished } from './stages.ts';
+
+/** Holds the first step of `--data-from` until each volume is restored from the source's checkpoint, one at a time. */
+export function fillCopy({ view, stack, release, nowMs }: Scope): ReturnType<Stage> {
+  const [{ copy }, { checkpoint }] = [stack.memory, release];
+  if (!copy?.unfilled.size || checkpoint === undefined) return [];
+  for (const [name, from] of copy.unfilled) {
+    const [row, id] = [volumeRow(view, name), release.id + nameChecksum(name)];
+    const because = (why: string): string => `${from} was not copied to ${name}: ${why}`;
+    if (begunOperation(row) !== undefined)
+      return unfinished(
+        because('the release has reached its --timeout; see "shoal status"'),
+        deadlineOf(view, release, [], nowMs).atMs(),
+      );
+    const ended = row?.operation?.id === id ? row.operation : undefined;
+    if (ended?.state === VolumeOperationState.operationDone) continue;
+    const node = view.node(asId(checkpoint.volumes.find((one) => one.name === from)?.nodeId ?? ''));
+    if (ended !== undefined || node === undefined || (row && !row.operation?.source))
+      return fatal(because(ended?.error ?? 'one has changed since the plan'));
+    const source = newCheckpointCopy({ id: checkpoint.id, name: from });
+    const fields = { id, source, stack: stack.id, snapshot: '', startedAtMs: nowMs };
+    // No slot knows an image's volume yet, and `stack rm --volumes` must find it.
+    const draft = memoryDraft(stack, { volumes: [...new Set([...stack.memory.volumes, name])] });
+    const ops = [...draft.ops, ...restoreOps(view, { name, node, isInPlace: true }, fields)];
+    const reason = reasonWith('volume restore', `${name} from ${from}`);
+    return { ...draft, reason, reads: [...draft.reads, ...readVolume(view, name)], ops };
+  }
+  return memoryDraft(stack, { copy: { ...copy, unfilled: new Map() } });
+}
