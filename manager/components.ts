@@ -18,7 +18,7 @@ import { UnlockKeySync } from './ca/unlock-key.ts';
 import { CallBroker } from './agents/calls/call-broker.ts';
 import { StreamBroker } from './agents/calls/stream-broker.ts';
 import type { Leadership } from './consensus/port.ts';
-import { ControlApi } from './controlapi/control-api.ts';
+import { ControlApi } from './api.ts';
 import { keepImagesArchived } from './images/pushed/archive-job.ts';
 import { UpdateScheduler } from './images/updates/schedule-job.ts';
 import { ImageFetcher } from './images/placement/image-fetcher.ts';

@@ -13,7 +13,7 @@ import type { Bootstrap } from './bootstrap/bootstrap.ts';
 import type { NodeSigner } from './ca/port.ts';
 import type { UnlockKeyFile } from './ca/unlock-key.ts';
 import type { ConsensusPort } from './consensus/port.ts';
-import type { DaemonFacts } from './controlapi/cluster/problem-control.ts';
+import type { DaemonFacts } from './reports/api/problem-control.ts';
 import type { EventBroker } from './reports/events/port.ts';
 import type { HttpsPlatform } from './https/port.ts';
 import type { LoopOptions } from './loop/ports.ts';

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 
 import { ShoalError } from '../../common/pure/errors.ts';
 import { encodeTree } from '../../common/pure/stacks/file-tree.ts';
-import { ControlApi } from '../../manager/controlapi/control-api.ts';
+import { ControlApi } from '../../manager/api.ts';
 import { clusterEvents } from '../../manager/controlapi/events/cluster-events.ts';
 import { taskName } from '../../manager/controlapi/tasks/task.ts';
 import { stackOf } from '../../manager/stacks/rules/stack.ts';

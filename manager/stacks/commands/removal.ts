@@ -52,7 +52,7 @@ import {
 import { admitted } from '../busy.ts';
 import { keptObjectOps } from '../rollback/kept-objects.ts';
 import { purgeLogs } from '../../logs/rules/purge-logs.ts';
-import { endMaintenance } from '../../controlapi/routes/maintenance.ts';
+import { endMaintenance } from '../../routes/maintenance.ts';
 import { maintenanceOf } from '../../specs/routes.ts';
 import { restrictsAccess, routesOf } from '../../../common/pure/service-routes.ts';
 import { newLogins } from '../../specs/forward-auth.ts';

@@ -11,7 +11,7 @@ import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isSuspended } from '../../volumes/rules/previews.ts';
-import { endMaintenance } from '../../controlapi/routes/maintenance.ts';
+import { endMaintenance } from '../../routes/maintenance.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { nextCleanup } from '../release/cleanup.ts';
 import { putMemory, stagingChange } from '../release/staging.ts';

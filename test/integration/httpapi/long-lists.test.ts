@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { ControlApi } from '../../../manager/controlapi/control-api.ts';
+import { ControlApi } from '../../../manager/api.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { newTask, newTaskDesired, newTaskStatus, TaskState } from '../../../proto/gen/objects.ts';
 import { FakeNodeControl } from '../../lib/fakes/fake-cluster.ts';

@@ -2,7 +2,7 @@ import { onTestFinished } from 'vitest';
 
 import { systemCalendar } from '../../../common/platform/calendar.ts';
 import { sha256 } from '../../../manager/ca/signer/public-key.ts';
-import { ControlApi } from '../../../manager/controlapi/control-api.ts';
+import { ControlApi } from '../../../manager/api.ts';
 import { ClusterVolumes } from '../../../manager/volumes/cluster-volumes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import {

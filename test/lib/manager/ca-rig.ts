@@ -7,7 +7,7 @@ import { createAuthority } from '../../../manager/ca/authority.ts';
 import { JoinService } from '../../../manager/ca/join-service.ts';
 import { RootRotationDecider } from '../../../manager/ca/rotation-decider.ts';
 import { X509Signer } from '../../../manager/ca/signer/x509-signer.ts';
-import { ControlApi } from '../../../manager/controlapi/control-api.ts';
+import { ControlApi } from '../../../manager/api.ts';
 import { renumber } from '../../../manager/membership/roles.ts';
 import type { Decision } from '../../../manager/store/decider.ts';
 import { createOp } from '../../../manager/store/ops.ts';

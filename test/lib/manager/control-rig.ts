@@ -2,8 +2,8 @@ import { systemCalendar } from '../../../common/platform/calendar.ts';
 import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
 import type { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { ControlApi } from '../../../manager/controlapi/control-api.ts';
-import type { ControlApiParts } from '../../../manager/controlapi/control-api.ts';
+import { ControlApi } from '../../../manager/api.ts';
+import type { ControlApiParts } from '../../../manager/api.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import {
   newNetwork,

@@ -8,7 +8,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { X509Signer } from '../../../manager/ca/signer/x509-signer.ts';
-import { ControlApi } from '../../../manager/controlapi/control-api.ts';
+import { ControlApi } from '../../../manager/api.ts';
 import { nodeHttpsPlatform } from '../../../manager/https/platform/node-https-platform.ts';
 import type { HttpsPlatform, Lego } from '../../../manager/https/port.ts';
 import { RouteCertificates } from '../../../manager/https/route-certificates.ts';

@@ -2,7 +2,7 @@ import { onTestFinished } from 'vitest';
 
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
-import { NotifierControl } from '../../../manager/controlapi/cluster/notifier-control.ts';
+import { NotifierControl } from '../../../manager/reports/api/notifier-control.ts';
 import { Notifications } from '../../../manager/reports/notify/notifications.ts';
 import { notifierFindings } from '../../../manager/reports/problems/notifiers.ts';
 import { createOp, homeOf, putOp } from '../../../manager/store/ops.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { translateProject } from '../../../cli/compose/translate/translate.ts';
 import { systemCalendar } from '../../../common/platform/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { ControlApi } from '../../../manager/controlapi/control-api.ts';
+import { ControlApi } from '../../../manager/api.ts';
 import { ReleaseDecider } from '../../../manager/stacks/release/release-decider.ts';
 import { OneOffDecider } from '../../../manager/stacks/one-offs/one-off-decider.ts';
 import { standardDeciders } from '../../../manager/deciders.ts';

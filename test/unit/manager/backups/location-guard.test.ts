@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { backupStream } from '../../../../common/ports/backup-stream.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { sha256 } from '../../../../manager/ca/signer/public-key.ts';
-import { ControlApi } from '../../../../manager/controlapi/control-api.ts';
+import { ControlApi } from '../../../../manager/api.ts';
 import { backupProblems } from '../../../../manager/reports/problems/backup-problems.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
 import { createOp } from '../../../../manager/store/ops.ts';

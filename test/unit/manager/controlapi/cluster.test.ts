@@ -2,7 +2,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import { ControlApi } from '../../../../manager/controlapi/control-api.ts';
+import { ControlApi } from '../../../../manager/api.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
 import {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { HistoryControl } from '../../../../manager/controlapi/usage/history-control.ts';
-import { mergeHistory } from '../../../../manager/controlapi/usage/merge-history.ts';
+import { HistoryControl } from '../../../../manager/reports/usage/history-control.ts';
+import { mergeHistory } from '../../../../manager/reports/usage/merge-history.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { newHistoryReport, newHistoryStep } from '../../../../proto/gen/usage.ts';
 import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';

@@ -1,7 +1,7 @@
 /** Shows what the managers tell `cluster rm` about a node. */
 import { expect, test } from 'vitest';
 
-import { RemovalControl } from '../../../../manager/controlapi/nodes/removal-control.ts';
+import { RemovalControl } from '../../../../manager/reports/api/node-removal.ts';
 import { NodeState } from '../../../../proto/gen/objects.ts';
 import { ContentsRig } from '../../../lib/manager/contents-rig.ts';
 import { context } from '../../../lib/manager/control-rig.ts';

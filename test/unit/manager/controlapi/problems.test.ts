@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ProblemControl } from '../../../../manager/controlapi/cluster/problem-control.ts';
+import { ProblemControl } from '../../../../manager/reports/api/problem-control.ts';
 import { deadlines } from '../../../../node/deadlines.ts';
 import { Impairment } from '../../../../proto/gen/objects.ts';
 import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';

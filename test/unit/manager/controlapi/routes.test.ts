@@ -4,7 +4,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { predefinedNetworkIds } from '../../../../common/pure/network-kinds.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { updateClusterChange } from '../../../../manager/controlapi/cluster/cluster.ts';
-import { RouteControl } from '../../../../manager/controlapi/routes/route-control.ts';
+import { RouteControl } from '../../../../manager/routes/route-control.ts';
 import { Freshness } from '../../../../manager/orchestrator/slot/freshness.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { servedRoutes } from '../../../../manager/specs/routes.ts';

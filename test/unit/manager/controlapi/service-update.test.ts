@@ -1,7 +1,7 @@
 // Updates services through the control API over a real store: claims taken and released, the update
 // status, and rollbacks.
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { ControlApi } from '../../../../manager/controlapi/control-api.ts';
+import type { ControlApi } from '../../../../manager/api.ts';
 import {
   newServiceLifecycle,
   newTaskDesired,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import { UsageControl } from '../../../../manager/controlapi/usage/usage-control.ts';
+import { UsageControl } from '../../../../manager/reports/usage/usage-control.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { context, ControlRig } from '../../../lib/manager/control-rig.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { endpointSetOf } from '../../../../manager/agents/dispatcher/endpoint-set.ts';
-import { routeSummary } from '../../../../manager/controlapi/routes/route-views.ts';
+import { routeSummary } from '../../../../manager/routes/route-views.ts';
 import { serviceCondition } from '../../../../manager/stacks/release/rules/current-condition.ts';
 import { explainService } from '../../../../manager/reports/explain/explain-service.ts';
 import { nodeFindings } from '../../../../manager/reports/problems/nodes.ts';

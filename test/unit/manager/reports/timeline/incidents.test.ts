@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 import { viewFor } from '../../../../../manager/access/scope/scoped-view.ts';
 import { purgeLogs } from '../../../../../manager/logs/rules/purge-logs.ts';
-import { marksOf } from '../../../../../manager/controlapi/usage/history-marks.ts';
+import { marksOf } from '../../../../../manager/reports/usage/history-marks.ts';
 import { ProblemRecorder } from '../../../../../manager/reports/notify/problem-recorder.ts';
 import {
   incidentsMax,

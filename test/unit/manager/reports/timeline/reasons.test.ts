@@ -1,6 +1,6 @@
 // Reasons that the stories do not reach, as managers store them, each with its sentence.
 import { expect, test } from 'vitest';
-import { marksOf } from '../../../../../manager/controlapi/usage/history-marks.ts';
+import { marksOf } from '../../../../../manager/reports/usage/history-marks.ts';
 import { entryCodes } from '../../../../../manager/reports/timeline/codes.ts';
 import { readTimeline } from '../../../../../manager/reports/timeline/read-timeline.ts';
 import { sentenceCodes } from '../../../../../manager/reports/timeline/sentences.ts';

@@ -1,7 +1,7 @@
 // A stack's life through the control API and all deciders, as `shoal timeline` tells it.
 import { expect, test } from 'vitest';
 import { renderTimeline } from '../../../../../cli/commands/explain/render/timeline.ts';
-import { marksOf } from '../../../../../manager/controlapi/usage/history-marks.ts';
+import { marksOf } from '../../../../../manager/reports/usage/history-marks.ts';
 import { StatusWriter } from '../../../../../manager/agents/dispatcher/status-writer.ts';
 import { putOperation, setHome } from '../../../../../manager/volumes/rules/changes.ts';
 import { volumeRow } from '../../../../../manager/volumes/rules/users.ts';

@@ -1,15 +1,15 @@
 // Puts the routes of a stack into maintenance. That has a table of its own, so that no deploy, rollback or `compose down` ends it.
-import { isAddressRange } from '../../../common/pure/address-ranges.ts';
-import { refuseInput, ShoalError } from '../../../common/pure/errors.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { newMaintainedStack, Table } from '../../../proto/gen/objects.ts';
-import { newMaintenance, type Maintenance } from '../../../proto/gen/specs.ts';
-import type { MaintenanceChange, StackMaintenance } from '../../../proto/http/routes.ts';
-import type { Change } from '../../proposer/submit.ts';
-import { servicesOfStack } from '../../stacks/rules/stack.ts';
-import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
-import type { StoreView } from '../../store/view.ts';
+import { isAddressRange } from '../../common/pure/address-ranges.ts';
+import { refuseInput, ShoalError } from '../../common/pure/errors.ts';
+import { reasonAs } from '../../common/pure/reason-formats.ts';
+import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { newMaintainedStack, Table } from '../../proto/gen/objects.ts';
+import { newMaintenance, type Maintenance } from '../../proto/gen/specs.ts';
+import type { MaintenanceChange, StackMaintenance } from '../../proto/http/routes.ts';
+import type { Change } from '../proposer/submit.ts';
+import { servicesOfStack } from '../stacks/rules/stack.ts';
+import { createOp, deleteOp, homeOf, putOp, readOf } from '../store/ops.ts';
+import type { StoreView } from '../store/view.ts';
 
 /** An entry outlasts its stack, so their number needs a limit of its own. */
 const maxStacks = 1000;

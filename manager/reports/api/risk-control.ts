@@ -10,12 +10,12 @@ import type { Op } from '../../../proto/gen/changeset.ts';
 import { newAcceptedRisk, newRiskAcceptance, Table } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Risk } from '../../../proto/http/risks.ts';
-import type { RiskFinding } from '../../reports/risks/finding.ts';
-import { findRisks, riskView } from '../../reports/risks/risk-list.ts';
+import type { RiskFinding } from '../risks/finding.ts';
+import { findRisks, riskView } from '../risks/risk-list.ts';
 import { createOp, deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import { readAcceptance } from '../../volumes/rules/acceptances.ts';
 import type { StoreView } from '../../store/view.ts';
-import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { reasonWith } from '../timeline/reasons.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 
 /** How many acceptances stay although their risk is absent, as it is while a service is stopped. */

@@ -17,13 +17,13 @@ import {
   type NotifierRequest,
   type NotifierSettings,
 } from '../../../proto/http/notifiers.ts';
-import { currentRow, stateWrite } from '../../reports/notify/state.ts';
+import { currentRow, stateWrite } from '../notify/state.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import type { StoreView } from '../../store/view.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
-import type { CaParts } from './ca-update.ts';
+import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
 import { originOf, withSettings } from './notifier-settings.ts';
 
 const notifiersMax = 10;

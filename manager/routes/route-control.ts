@@ -1,37 +1,37 @@
-import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { Clock } from '../../../common/ports/clock.ts';
-import type { RouteApi, RouteSettingsChange } from '../../../proto/ports/route-api.ts';
-import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
-import { newReportRouteRequest, type NodeRouteReport } from '../../../proto/gen/routes.ts';
-import { newRouteSettings, type RouteSettings } from '../../../proto/gen/specs.ts';
+import type { RequestContext } from '../../common/ports/api-call.ts';
+import type { Clock } from '../../common/ports/clock.ts';
+import type { RouteApi, RouteSettingsChange } from '../../proto/ports/route-api.ts';
+import type { RpcChannel } from '../../common/ports/rpc.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { Facet, NodeState, Table } from '../../proto/gen/objects.ts';
+import { newReportRouteRequest, type NodeRouteReport } from '../../proto/gen/routes.ts';
+import { newRouteSettings, type RouteSettings } from '../../proto/gen/specs.ts';
 import type {
   MaintenanceChange,
   RouteDetails,
   RouteSummary,
   StackMaintenance,
-} from '../../../proto/http/routes.ts';
-import { routeReportsClient } from '../../../proto/rpc/routes.ts';
-import { internalCaId, stateOf } from '../../https/records.ts';
-import type { RouteCertificates } from '../../https/route-certificates.ts';
-import { putOp } from '../../store/ops.ts';
-import { routeSettingsOf, withDefaultPorts } from '../../specs/routes.ts';
-import type { NodeRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
-import { requireCluster } from '../cluster/cluster.ts';
-import type { TrafficView } from '../../traffic/traffic-view.ts';
+} from '../../proto/http/routes.ts';
+import { routeReportsClient } from '../../proto/rpc/routes.ts';
+import { internalCaId, stateOf } from '../https/records.ts';
+import type { RouteCertificates } from '../https/route-certificates.ts';
+import { putOp } from '../store/ops.ts';
+import { routeSettingsOf, withDefaultPorts } from '../specs/routes.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { requireCluster } from '../controlapi/cluster/cluster.ts';
+import type { TrafficView } from '../traffic/traffic-view.ts';
 import { DnsControl } from './dns-control.ts';
 import { recentTraffic } from './recent-traffic.ts';
-import { guardRouteSettings } from './route-ports.ts';
+import { guardRouteSettings } from '../controlapi/routes/route-ports.ts';
 import { routeSummary, sumTraffic } from './route-views.ts';
-import { findService } from '../services/service.ts';
-import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
-import { checkRouteSettings } from '../validate/route-settings.ts';
-import { viewFor } from '../../access/scope/scoped-view.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
-import { freshView } from '../fresh-view.ts';
-import { checkTrustedServices } from './trusted-services.ts';
+import { findService } from '../controlapi/services/service.ts';
+import { submitChange, type Change, type SubmitParts } from '../proposer/submit.ts';
+import { checkRouteSettings } from '../controlapi/validate/route-settings.ts';
+import { viewFor } from '../access/scope/scoped-view.ts';
+import { routesOf } from '../../common/pure/service-routes.ts';
+import { freshView } from '../controlapi/fresh-view.ts';
+import { checkTrustedServices } from '../controlapi/routes/trusted-services.ts';
 import { maintenanceChange, listMaintenance } from './maintenance.ts';
 
 /** Time that `shoal route inspect` waits for each node's report. */

@@ -1,8 +1,8 @@
-import type { ServiceId } from '../../../common/pure/ids.ts';
-import type { RecentTraffic } from '../../../proto/http/routes.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
-import type { StoreView } from '../../store/view.ts';
-import { trafficWindowMsMax, type TrafficView } from '../../traffic/traffic-view.ts';
+import type { ServiceId } from '../../common/pure/ids.ts';
+import type { RecentTraffic } from '../../proto/http/routes.ts';
+import { nodeName } from '../volumes/rules/copies.ts';
+import type { StoreView } from '../store/view.ts';
+import { trafficWindowMsMax, type TrafficView } from '../traffic/traffic-view.ts';
 
 /** Returns a route's traffic of the last minute by spec version, newest first. */
 export function recentTraffic(

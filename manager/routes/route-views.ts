@@ -1,22 +1,22 @@
-import { asId } from '../../../common/pure/ids.ts';
-import { LoginLabel, GuardLabel } from '../../../common/pure/labels.ts';
-import { Table } from '../../../proto/gen/objects.ts';
-import type { NodeRouteReport } from '../../../proto/gen/routes.ts';
-import { RouteTls, type HttpRoute, type RouteSettings } from '../../../proto/gen/specs.ts';
-import type { RouteCertificate, RouteSummary, RouteTraffic } from '../../../proto/http/routes.ts';
-import { endpointSetOf } from '../../agents/dispatcher/endpoint-set.ts';
-import { certificateProblems } from '../../https/status.ts';
-import { loginOutage } from '../../reports/problems/routes.ts';
-import { engineDoubt } from '../../reports/timeline/engine-outage.ts';
-import { lacksEngine } from '../../specs/serving.ts';
-import { guardLabelsOf } from '../../specs/guard-labels.ts';
-import { tlsLabelValue } from '../../specs/route-labels.ts';
-import { routeOwner, routeSettingsOf } from '../../specs/routes.ts';
-import type { ServiceRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
-import { dormantLabelWarning } from '../validate/dormant-labels.ts';
-import { listedPorts, routesOf, maintenanceOfRoute } from '../../../common/pure/service-routes.ts';
-import { labelsByRoute } from '../../../common/pure/route-names.ts';
+import { asId } from '../../common/pure/ids.ts';
+import { LoginLabel, GuardLabel } from '../../common/pure/labels.ts';
+import { Table } from '../../proto/gen/objects.ts';
+import type { NodeRouteReport } from '../../proto/gen/routes.ts';
+import { RouteTls, type HttpRoute, type RouteSettings } from '../../proto/gen/specs.ts';
+import type { RouteCertificate, RouteSummary, RouteTraffic } from '../../proto/http/routes.ts';
+import { endpointSetOf } from '../agents/dispatcher/endpoint-set.ts';
+import { certificateProblems } from '../https/status.ts';
+import { loginOutage } from '../reports/problems/routes.ts';
+import { engineDoubt } from '../reports/timeline/engine-outage.ts';
+import { lacksEngine } from '../specs/serving.ts';
+import { guardLabelsOf } from '../specs/guard-labels.ts';
+import { tlsLabelValue } from '../specs/route-labels.ts';
+import { routeOwner, routeSettingsOf } from '../specs/routes.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { dormantLabelWarning } from '../controlapi/validate/dormant-labels.ts';
+import { listedPorts, routesOf, maintenanceOfRoute } from '../../common/pure/service-routes.ts';
+import { labelsByRoute } from '../../common/pure/route-names.ts';
 
 interface Views {
   /** What the caller may see. */

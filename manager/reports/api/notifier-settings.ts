@@ -4,7 +4,7 @@ import { invalid } from '../../../common/pure/errors.ts';
 import { isStackPattern } from '../../../common/pure/access/stack-scope.ts';
 import type { NotifierSpec } from '../../../proto/gen/objects.ts';
 import { notifierEvents, type NotifierSettings } from '../../../proto/http/notifiers.ts';
-import { wants } from '../../reports/notify/selection.ts';
+import { wants } from '../notify/selection.ts';
 
 const urlLengthMax = 2048;
 const holdMsMax = 86_400_000;

@@ -8,8 +8,8 @@ import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { NodeRemoval } from '../../../proto/http/node-removal.ts';
 import type { RemovalApi } from '../../../proto/ports/removal-api.ts';
 import type { SubmitParts } from '../../proposer/submit.ts';
-import { problemsOf } from '../../reports/explain/problems.ts';
-import { occupancyOf } from '../../reports/explain/trial.ts';
+import { problemsOf } from '../explain/problems.ts';
+import { occupancyOf } from '../explain/trial.ts';
 import { demandOf } from '../../scheduler/place-group.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import { isLive, isTerminal, isUnplaced } from '../../store/task-state.ts';
@@ -19,7 +19,7 @@ import { holdersOfTree, treesInUse } from '../../volumes/rules/file-trees.ts';
 import { fetchOn, obstacleOf, platformOf, platformText } from '../../images/pushed/image-copies.ts';
 import { holdersOf } from '../../images/pushed/pushed-image.ts';
 import { leavingVolumes } from '../../volumes/api/leaving-volumes.ts';
-import { findNode, type ManagersSeen } from './node.ts';
+import { findNode, type ManagersSeen } from '../../controlapi/nodes/node.ts';
 
 type RemovalParts = Pick<SubmitParts, 'proposer'> &
   Pick<ManagersSeen, 'isReachable'> & { readonly ca: { readonly clock: Clock } };

@@ -1,20 +1,20 @@
-import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { invalid, ShoalError } from '../../../common/pure/errors.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { newCertificateState, Table, type DnsProvider } from '../../../proto/gen/objects.ts';
-import { RouteTls } from '../../../proto/gen/specs.ts';
-import type { DnsProviderChange, StoredDnsProvider } from '../../../proto/http/dns-providers.ts';
-import type { DnsProviderApi } from '../../../proto/ports/route-api.ts';
-import { acmeSettingsOf, directoryOf, noDirectory } from '../../https/acme-settings.ts';
-import { canonicalProvider, canonicalZone } from '../../https/dns-provider.ts';
-import { dnsZones, zoneId, zoneOf } from '../../https/dns-zones.ts';
-import { rowRead, stateOp } from '../../https/records.ts';
-import type { RouteCertificates } from '../../https/route-certificates.ts';
-import { certificateSources } from '../../https/sources.ts';
-import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
-import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { deleteOp } from '../../store/ops.ts';
-import type { StoreView } from '../../store/view.ts';
+import type { RequestContext } from '../../common/ports/api-call.ts';
+import { invalid, ShoalError } from '../../common/pure/errors.ts';
+import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { newCertificateState, Table, type DnsProvider } from '../../proto/gen/objects.ts';
+import { RouteTls } from '../../proto/gen/specs.ts';
+import type { DnsProviderChange, StoredDnsProvider } from '../../proto/http/dns-providers.ts';
+import type { DnsProviderApi } from '../../proto/ports/route-api.ts';
+import { acmeSettingsOf, directoryOf, noDirectory } from '../https/acme-settings.ts';
+import { canonicalProvider, canonicalZone } from '../https/dns-provider.ts';
+import { dnsZones, zoneId, zoneOf } from '../https/dns-zones.ts';
+import { rowRead, stateOp } from '../https/records.ts';
+import type { RouteCertificates } from '../https/route-certificates.ts';
+import { certificateSources } from '../https/sources.ts';
+import { submitAnyway, submitChange, type SubmitParts } from '../proposer/submit.ts';
+import { reasonWith } from '../reports/timeline/reasons.ts';
+import { deleteOp } from '../store/ops.ts';
+import type { StoreView } from '../store/view.ts';
 
 const zonesMax = 100;
 

@@ -1,9 +1,9 @@
-import type { ByteStream, StreamOpener, StreamTarget } from '../../common/ports/streams.ts';
-import { removeKeepingGuards } from './services/guards.ts';
-import type { Calendar } from '../../common/pure/calendar.ts';
-import { attempt, ShoalError } from '../../common/pure/errors.ts';
-import { asId } from '../../common/pure/ids.ts';
-import type { ServiceId, SetId } from '../../common/pure/ids.ts';
+import type { ByteStream, StreamOpener, StreamTarget } from '../common/ports/streams.ts';
+import { removeKeepingGuards } from './controlapi/services/guards.ts';
+import type { Calendar } from '../common/pure/calendar.ts';
+import { attempt, ShoalError } from '../common/pure/errors.ts';
+import { asId } from '../common/pure/ids.ts';
+import type { ServiceId, SetId } from '../common/pure/ids.ts';
 import type {
   ClusterApi,
   ClusterRotations,
@@ -22,40 +22,44 @@ import type {
   ServiceView,
   TaskView,
   TimelineQuery,
-} from '../../proto/ports/cluster-api.ts';
-import { awaitSignal } from '../../common/run/await-signal.ts';
-import type { RpcChannel } from '../../common/ports/rpc.ts';
-import type { TokenApi } from '../../proto/ports/token-api.ts';
-import type { SecretApis } from '../../proto/ports/secret-api.ts';
+} from '../proto/ports/cluster-api.ts';
+import { awaitSignal } from '../common/run/await-signal.ts';
+import type { RpcChannel } from '../common/ports/rpc.ts';
+import type { TokenApi } from '../proto/ports/token-api.ts';
+import type { SecretApis } from '../proto/ports/secret-api.ts';
 import {
   NodeRole,
   type ClusterSpec,
   type NetworkSpec,
   type NodeSpec,
   type ServiceSpec,
-} from '../../proto/gen/specs.ts';
-import type { TimelineLine } from '../../proto/gen/changeset.ts';
-import type { ServiceExplanation } from '../../proto/http/explanation.ts';
-import type { TimelineReport } from '../../proto/http/timeline.ts';
-import { explainService } from '../reports/explain/explain-service.ts';
-import { storedUnlockKey, type UnlockKeySync } from '../ca/unlock-key.ts';
-import type { CallBroker } from '../agents/calls/call-broker.ts';
-import type { RouteCertificates } from '../https/route-certificates.ts';
-import type { LogBroker } from '../logs/broker/log-broker.ts';
-import { keptQuery, logRequest, withKept } from '../logs/log-target.ts';
-import type { ProposerPort } from '../proposer/port.ts';
-import type { StoreView } from '../store/view.ts';
-import type { LocationGuard } from '../backups/repository/location-guard.ts';
-import { awaitDemotion, type StoreChanges } from './nodes/await-demotion.ts';
-import { prepareRoot, withCaUpdate, type CaParts } from './cluster/ca-update.ts';
-import { NotifierControl } from './cluster/notifier-control.ts';
-import { ProblemControl, type DaemonFacts } from './cluster/problem-control.ts';
-import { EncryptionControl } from './cluster/encryption-control.ts';
-import { AddressControl } from './cluster/address-control.ts';
-import { RiskControl } from './cluster/risk-control.ts';
-import { renameClusterChange, requireCluster, updateClusterChange } from './cluster/cluster.ts';
-import { allNetworks, createNetworkChange, findNetwork } from './networks/network.ts';
-import { removeNetwork } from './networks/removal.ts';
+} from '../proto/gen/specs.ts';
+import type { TimelineLine } from '../proto/gen/changeset.ts';
+import type { ServiceExplanation } from '../proto/http/explanation.ts';
+import type { TimelineReport } from '../proto/http/timeline.ts';
+import { explainService } from './reports/explain/explain-service.ts';
+import { storedUnlockKey, type UnlockKeySync } from './ca/unlock-key.ts';
+import type { CallBroker } from './agents/calls/call-broker.ts';
+import type { RouteCertificates } from './https/route-certificates.ts';
+import type { LogBroker } from './logs/broker/log-broker.ts';
+import { keptQuery, logRequest, withKept } from './logs/log-target.ts';
+import type { ProposerPort } from './proposer/port.ts';
+import type { StoreView } from './store/view.ts';
+import type { LocationGuard } from './backups/repository/location-guard.ts';
+import { awaitDemotion, type StoreChanges } from './controlapi/nodes/await-demotion.ts';
+import { prepareRoot, withCaUpdate, type CaParts } from './controlapi/cluster/ca-update.ts';
+import { NotifierControl } from './reports/api/notifier-control.ts';
+import { ProblemControl, type DaemonFacts } from './reports/api/problem-control.ts';
+import { EncryptionControl } from './controlapi/cluster/encryption-control.ts';
+import { AddressControl } from './controlapi/cluster/address-control.ts';
+import { RiskControl } from './reports/api/risk-control.ts';
+import {
+  renameClusterChange,
+  requireCluster,
+  updateClusterChange,
+} from './controlapi/cluster/cluster.ts';
+import { allNetworks, createNetworkChange, findNetwork } from './controlapi/networks/network.ts';
+import { removeNetwork } from './controlapi/networks/removal.ts';
 import {
   filterNodes,
   findNode,
@@ -63,25 +67,25 @@ import {
   removeNodeChange,
   updateNodeChange,
   type ManagersSeen,
-} from './nodes/node.ts';
-import { checkContainersMayGo } from '../lifecycle/kept-database.ts';
-import { isDeployed } from '../stacks/rules/deployed.ts';
-import { filterServices, findService } from './services/service.ts';
-import { checkNoUnreportedFork } from '../volumes/api/unreported-forks.ts';
-import { admitService, type ServiceRequest } from './services/admission.ts';
-import { RemovalControl } from './nodes/removal-control.ts';
-import { MoveControl } from './moves/move-control.ts';
+} from './controlapi/nodes/node.ts';
+import { checkContainersMayGo } from './lifecycle/kept-database.ts';
+import { isDeployed } from './stacks/rules/deployed.ts';
+import { filterServices, findService } from './controlapi/services/service.ts';
+import { checkNoUnreportedFork } from './volumes/api/unreported-forks.ts';
+import { admitService, type ServiceRequest } from './controlapi/services/admission.ts';
+import { RemovalControl } from './reports/api/node-removal.ts';
+import { MoveControl } from './controlapi/moves/move-control.ts';
 import { RouteControl, type TrafficParts } from './routes/route-control.ts';
-import { SecretControl } from './secrets/secret-control.ts';
-import { ViewList } from './row-list.ts';
-import type { StackParts } from '../stacks/plan/planner.ts';
-import { StackControl } from '../stacks/stack-control.ts';
-import { submitAnyway, submitChange } from '../proposer/submit.ts';
-import { TaskContainers } from '../access/task-containers.ts';
-import { taskView } from './tasks/task-view.ts';
-import { timelineReport } from './events/timeline.ts';
-import { filterTasks, findTask } from './tasks/task.ts';
-import { UpdateControl } from '../images/updates/update-control.ts';
+import { SecretControl } from './controlapi/secrets/secret-control.ts';
+import { ViewList } from './controlapi/row-list.ts';
+import type { StackParts } from './stacks/plan/planner.ts';
+import { StackControl } from './stacks/stack-control.ts';
+import { submitAnyway, submitChange } from './proposer/submit.ts';
+import { TaskContainers } from './access/task-containers.ts';
+import { taskView } from './controlapi/tasks/task-view.ts';
+import { timelineReport } from './controlapi/events/timeline.ts';
+import { filterTasks, findTask } from './controlapi/tasks/task.ts';
+import { UpdateControl } from './images/updates/update-control.ts';
 import {
   clusterView,
   liveNodeIds,
@@ -90,35 +94,35 @@ import {
   serviceView,
   withoutSkippedRun,
   type ManagersView,
-} from './views.ts';
-import { withoutLeftBehind } from '../standby/rules/fenced.ts';
-import { TokenControl } from '../access/tokens/token-control.ts';
-import { HistoryControl } from './usage/history-control.ts';
-import { UsageControl } from './usage/usage-control.ts';
-import { ArchiveControl } from '../volumes/archives/archive-control.ts';
-import { BackupControl } from '../backups/volumes/backup-control.ts';
-import { CheckControl } from '../backups/repository/check-control.ts';
-import { VolumeControl } from '../volumes/api/volume-control.ts';
-import { VolumeMoveControl } from '../volumes/moves/volume-move-control.ts';
-import { runJobChange, stopJobChange } from './services/job.ts';
-import { promoteChange } from './services/rollout.ts';
-import { ImageControl } from '../images/pushed/image-control.ts';
-import { LoginControl } from '../images/registry-logins.ts';
-import { TreeControl } from '../stacks/files/tree-control.ts';
-import type { TreeKeeper } from '../stacks/files/tree-keeper.ts';
-import { unreportedLosses, withEmptyStarts } from '../volumes/api/empty-start.ts';
-import { ClusterRestoreControl } from '../backups/cluster-restore/cluster-restore-control.ts';
-import { viewFor } from '../access/scope/scoped-view.ts';
-import { submitInScope } from '../access/stack-tokens/service-request.ts';
-import { newSizes } from './services/standbys.ts';
-import { StandbyControl } from '../standby/api/standby-control.ts';
-import { checkDataFits } from '../standby/api/standby-fit.ts';
-import { timelineFor } from '../access/stack-tokens/scoped-releases.ts';
-import { keepMachineChange } from './nodes/keep-machine.ts';
-import { VariableControl } from '../stacks/variables/variable-control.ts';
-import { logGaps } from '../logs/log-gaps.ts';
-import { checkVersionStep } from '../volumes/api/version-step.ts';
-import { surveyKeptLogs, type KeptQuery, type KeptSurvey } from '../logs/kept-logs.ts';
+} from './controlapi/views.ts';
+import { withoutLeftBehind } from './standby/rules/fenced.ts';
+import { TokenControl } from './access/tokens/token-control.ts';
+import { HistoryControl } from './reports/usage/history-control.ts';
+import { UsageControl } from './reports/usage/usage-control.ts';
+import { ArchiveControl } from './volumes/archives/archive-control.ts';
+import { BackupControl } from './backups/volumes/backup-control.ts';
+import { CheckControl } from './backups/repository/check-control.ts';
+import { VolumeControl } from './volumes/api/volume-control.ts';
+import { VolumeMoveControl } from './volumes/moves/volume-move-control.ts';
+import { runJobChange, stopJobChange } from './controlapi/services/job.ts';
+import { promoteChange } from './controlapi/services/rollout.ts';
+import { ImageControl } from './images/pushed/image-control.ts';
+import { LoginControl } from './images/registry-logins.ts';
+import { TreeControl } from './stacks/files/tree-control.ts';
+import type { TreeKeeper } from './stacks/files/tree-keeper.ts';
+import { unreportedLosses, withEmptyStarts } from './volumes/api/empty-start.ts';
+import { ClusterRestoreControl } from './backups/cluster-restore/cluster-restore-control.ts';
+import { viewFor } from './access/scope/scoped-view.ts';
+import { submitInScope } from './access/stack-tokens/service-request.ts';
+import { newSizes } from './controlapi/services/standbys.ts';
+import { StandbyControl } from './standby/api/standby-control.ts';
+import { checkDataFits } from './standby/api/standby-fit.ts';
+import { timelineFor } from './access/stack-tokens/scoped-releases.ts';
+import { keepMachineChange } from './controlapi/nodes/keep-machine.ts';
+import { VariableControl } from './stacks/variables/variable-control.ts';
+import { logGaps } from './logs/log-gaps.ts';
+import { checkVersionStep } from './volumes/api/version-step.ts';
+import { surveyKeptLogs, type KeptQuery, type KeptSurvey } from './logs/kept-logs.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {

@@ -1,13 +1,13 @@
 // Calls the control API as the HTTP API does, over a real store, and checks its writes, lookups and
 // errors.
 import { beforeEach, describe, expect, test } from 'vitest';
-import { asId } from '../../../../common/pure/ids.ts';
-import { limits } from '../../../../common/pure/limits.ts';
-import type { Filters } from '../../../../proto/ports/cluster-api.ts';
-import { ControlApi } from '../../../../manager/controlapi/control-api.ts';
-import type { SetRequest } from '../../../../manager/proposer/port.ts';
-import type { StoreView } from '../../../../manager/store/view.ts';
-import type { PutValue } from '../../../../proto/gen/changeset.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import type { Filters } from '../../../proto/ports/cluster-api.ts';
+import { ControlApi } from '../../../manager/api.ts';
+import type { SetRequest } from '../../../manager/proposer/port.ts';
+import type { StoreView } from '../../../manager/store/view.ts';
+import type { PutValue } from '../../../proto/gen/changeset.ts';
 import {
   newNodeDescription,
   newNodeLifecycle,
@@ -18,8 +18,8 @@ import {
   newTaskStatus,
   NodeState,
   TaskState,
-} from '../../../../proto/gen/objects.ts';
-import type { NodeStatus } from '../../../../proto/gen/objects.ts';
+} from '../../../proto/gen/objects.ts';
+import type { NodeStatus } from '../../../proto/gen/objects.ts';
 import {
   newContainerSpec,
   newEndpointSpec,
@@ -28,13 +28,13 @@ import {
   NodeAvailability,
   NodeRole,
   PublishMode,
-} from '../../../../proto/gen/specs.ts';
-import type { PortConfig, ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { context, ControlRig, noLogs, spec } from '../../../lib/manager/control-rig.ts';
-import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
-import { StoreProposer } from '../../../lib/manager/store-proposer.ts';
-import { noCa } from '../../../lib/fakes/no-signer.ts';
-import { deadlines } from '../../../../manager/deadlines.ts';
+} from '../../../proto/gen/specs.ts';
+import type { PortConfig, ServiceSpec } from '../../../proto/gen/specs.ts';
+import { context, ControlRig, noLogs, spec } from '../../lib/manager/control-rig.ts';
+import { putValue, StoreFixture } from '../../lib/manager/store-fixture.ts';
+import { StoreProposer } from '../../lib/manager/store-proposer.ts';
+import { noCa } from '../../lib/fakes/no-signer.ts';
+import { deadlines } from '../../../manager/deadlines.ts';
 
 const none: Filters = new Map();
 
