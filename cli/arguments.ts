@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-import { decodeValue } from '../common/pure/text.ts';
+import { decodeValue } from '../common/pure/text/text.ts';
 
 /**
  * Decodes the command line for `program` with `decodeValue`. The command of a container stays as it

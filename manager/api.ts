@@ -1,6 +1,6 @@
 import type { ByteStream, StreamOpener, StreamTarget } from '../common/ports/streams.ts';
 import { removeKeepingGuards } from './controlapi/services/guards.ts';
-import type { Calendar } from '../common/pure/calendar.ts';
+import type { Calendar } from '../common/pure/time/calendar.ts';
 import { attempt, ShoalError } from '../common/pure/errors.ts';
 import { asId } from '../common/pure/ids.ts';
 import type { ServiceId, SetId } from '../common/pure/ids.ts';

@@ -65,7 +65,7 @@ import { OneOffDecider } from './stacks/one-offs/one-off-decider.ts';
 import { PreviewExpiry } from './stacks/previews/expiry-job.ts';
 import { standbysHandlers } from '../proto/rpc/standby.ts';
 import { PairServer } from './standby/jobs/pair-server.ts';
-import type { ClockReading } from './specs/clock-vote.ts';
+import type { ClockReading } from './specs/nodes/clock-vote.ts';
 import { ClusterClock } from './time/cluster-clock.ts';
 import { TimeKeeper } from './time/time-keeper.ts';
 import { Disturbances } from './orchestrator/verdict/disturbances.ts';

@@ -3,7 +3,7 @@ import { noMetrics } from '../common/ports/metrics.ts';
 import type { RpcHandler } from '../common/ports/rpc.ts';
 import type { ConnectionServer } from '../common/ports/streams.ts';
 import { ShoalError } from '../common/pure/errors.ts';
-import { belowFloor, floorLevel } from '../common/pure/feature-levels.ts';
+import { belowFloor, floorLevel } from '../common/pure/cluster/feature-levels.ts';
 import { awaitSignal } from '../common/run/await-signal.ts';
 import { sleepAwake } from '../common/run/awake-sleep.ts';
 import { withStallLimit } from '../common/run/deadline.ts';

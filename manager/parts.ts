@@ -4,7 +4,7 @@ import type { Entropy } from '../common/ports/entropy.ts';
 import type { Log } from '../common/ports/log.ts';
 import type { Metrics } from '../common/ports/metrics.ts';
 import type { RpcDialer } from '../common/ports/rpc.ts';
-import type { Calendar } from '../common/pure/calendar.ts';
+import type { Calendar } from '../common/pure/time/calendar.ts';
 import type { ShoalError } from '../common/pure/errors.ts';
 import type { NodeId } from '../common/pure/ids.ts';
 import type { Random } from '../common/pure/random.ts';

@@ -17,7 +17,7 @@ import type { RpcChannel, RpcHandler } from '../common/ports/rpc.ts';
 import type { StreamHandler } from '../common/ports/streams.ts';
 import type { TaskFiles } from '../common/ports/task-files.ts';
 import type { TaskSockets } from '../common/ports/task-sockets.ts';
-import { Capability } from '../common/pure/capabilities.ts';
+import { Capability } from '../common/pure/cluster/capabilities.ts';
 import type { ShoalError } from '../common/pure/errors.ts';
 import type { NodeId } from '../common/pure/ids.ts';
 import type { Random } from '../common/pure/random.ts';
@@ -90,7 +90,7 @@ import { ProcessWatch } from './agent/process-watch.ts';
 import type { ContainerProbe } from '../proto/ports/container-probe.ts';
 import { keptLogsHandlers } from '../proto/rpc/logs.ts';
 import { newLogKeeping, type LogKeeping } from './log-wiring.ts';
-import { forLastRelease } from '../common/pure/last-release.ts';
+import { forLastRelease } from '../common/pure/cluster/last-release.ts';
 
 export interface WorkerParts extends VolumePorts, DiskUsePorts {
   readonly nodeId: NodeId;

@@ -235,7 +235,7 @@ export function usageError(message: string): CliError {
   return new CliError(message, exitCodes.usage);
 }
 
-/** Runs a decoder of `common/pure/text.ts`, and turns its refusal into a usage error. */
+/** Runs a decoder of `common/pure/text/text.ts`, and turns its refusal into a usage error. */
 export function decoded<Result>(decode: () => Result, prefix = ''): Result {
   try {
     return decode();

@@ -1,5 +1,5 @@
 import { isShoalError } from '../../common/pure/errors.ts';
-import { decodeText } from '../../common/pure/text.ts';
+import { decodeText } from '../../common/pure/text/text.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
 
 interface TextFile {

@@ -1,5 +1,5 @@
 // The user's own command line with further flags, which a refusal prints as the way to go on.
-import { shellQuote } from '../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../common/pure/text/shell-quote.ts';
 import { printable } from '../render/text.ts';
 import type { CommandContext } from './context.ts';
 

@@ -1,4 +1,4 @@
-import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { type CommandContext, usageError } from './context.ts';
 import { parseDurationNanoseconds } from './service/spec/quantities.ts';
 

@@ -1,5 +1,5 @@
 // The records of `cluster up`, in `clusters.json` beside the contexts.
-import { decodeText } from '../../common/pure/text.ts';
+import { decodeText } from '../../common/pure/text/text.ts';
 import type { ClusterRecord } from '../commands/cluster/ports.ts';
 import { CliError } from '../commands/context.ts';
 import { at, textAt } from '../render/json-fields.ts';

@@ -1,5 +1,5 @@
 import { isShoalError } from '../../common/pure/errors.ts';
-import { decodeSetting, decodeText } from '../../common/pure/text.ts';
+import { decodeSetting, decodeText } from '../../common/pure/text/text.ts';
 import { CliError, decoded, usageError } from '../commands/context.ts';
 import { replacePrivateFiles, writeFailure } from './private-file.ts';
 import { tryLock } from './process-lock.ts';

@@ -7,11 +7,11 @@ import {
   negotiateVersion,
   newestApiVersion,
   type ApiRange,
-} from '../../common/pure/engine-versions.ts';
-import { belowFloor, floorRelease } from '../../common/pure/feature-levels.ts';
+} from '../../common/pure/docker/engine-versions.ts';
+import { belowFloor, floorRelease } from '../../common/pure/cluster/feature-levels.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { parseExactJson } from '../../common/pure/json.ts';
-import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { parseExactJson } from '../../common/pure/text/json.ts';
+import { formatRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import {
   type ApiRequest,
   CliError,

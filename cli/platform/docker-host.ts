@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { sha256 } from '../../common/platform/engine/layer-digest.ts';
 import { startProgram } from '../../common/platform/programs.ts';
 import { ShoalError, unlessThrown } from '../../common/pure/errors.ts';
-import { decodeText } from '../../common/pure/text.ts';
+import { decodeText } from '../../common/pure/text/text.ts';
 import { ApiClient } from './api-client.ts';
 import type { DockerHost, DockerRun } from '../commands/images/build/host.ts';
 import { CliError } from '../commands/context.ts';

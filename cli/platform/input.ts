@@ -1,4 +1,4 @@
-import { decodeText, decodeValue } from '../../common/pure/text.ts';
+import { decodeText, decodeValue } from '../../common/pure/text/text.ts';
 import { CliError, decoded } from '../commands/context.ts';
 import { at } from '../render/json-fields.ts';
 

@@ -1,5 +1,5 @@
 // The addresses at which a client may reach the managers of its context.
-import { parseIpv4 } from '../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../common/pure/net/ipv4.ts';
 import type { ManagerInfo } from '../../proto/http/managers.ts';
 import { type Endpoint, hostsOf } from './contexts.ts';
 import type { KnownManagers } from './known-managers.ts';

@@ -1,5 +1,5 @@
 import { runProgram, startProgram, type RunningProgram } from '../../common/platform/programs.ts';
-import { decodeSetting } from '../../common/pure/text.ts';
+import { decodeSetting } from '../../common/pure/text/text.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { decoded } from '../commands/context.ts';
 import { splitWords } from '../commands/service/spec/shell-words.ts';

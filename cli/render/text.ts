@@ -1,4 +1,4 @@
-import { compareText } from '../../common/pure/text.ts';
+import { compareText } from '../../common/pure/text/text.ts';
 
 /** The length to which tables truncate an id. */
 const shortIdLength = 12;

@@ -1,4 +1,4 @@
-import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import type { Node, Service, Task } from '../../proto/http/docker-objects.ts';
 import type { Info } from '../../proto/http/docker-responses.ts';
 import type { Port } from '../../proto/http/docker-specs.ts';

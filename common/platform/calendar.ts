@@ -1,6 +1,6 @@
 import { Cron } from 'croner';
 
-import type { Calendar, NextTime, Schedule } from '../pure/calendar.ts';
+import type { Calendar, NextTime, Schedule } from '../pure/time/calendar.ts';
 import { unlessThrown } from '../pure/errors.ts';
 
 /** The calendar of the croner library, with the time zone database that Node carries. */

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 
 import type { TaskSockets } from '../ports/task-sockets.ts';
-import { parseListeners } from '../pure/listeners.ts';
+import { parseListeners } from '../pure/net/listeners.ts';
 import { readKernelFile } from './host-gauges.ts';
 import { statusOf } from './http-probe.ts';
 

@@ -1,4 +1,4 @@
-import type { HostOptions } from '../pure/host-options.ts';
+import type { HostOptions } from '../pure/labels/host-options.ts';
 
 /**
  * The part of the Docker Engine API that Shoal uses on a node.

@@ -1,5 +1,5 @@
 import type { RemappedRoot } from '../pure/volumes/id-mapping.ts';
-import type { DnsSettings } from '../pure/resolv-conf.ts';
+import type { DnsSettings } from '../pure/net/resolv-conf.ts';
 
 /** The resolv.conf of each task on an overlay network. Failures are `ShoalError`s `storageFailed`. */
 export interface ResolverFiles {

@@ -1,4 +1,4 @@
-import type { Listener } from '../pure/listeners.ts';
+import type { Listener } from '../pure/net/listeners.ts';
 
 /** See `RouteProbe` in `proto/routes.proto`. */
 export interface HttpProbe {

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import type { HistoryRange } from '../../common/pure/history-ranges.ts';
+import type { HistoryRange } from '../../common/pure/time/history-ranges.ts';
 import type { History, HistoryMark } from '../../proto/http/history.ts';
 import { samplePollMs } from '../api/use-hosts.ts';
 import { useRoute } from '../api/use-live.ts';

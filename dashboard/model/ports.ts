@@ -1,4 +1,4 @@
-import { bracketed } from '../../common/pure/port-addresses.ts';
+import { bracketed } from '../../common/pure/net/port-addresses.ts';
 import type { ClusterSummary } from '../../proto/http/cluster-summary.ts';
 import type { Port } from '../../proto/http/docker-specs.ts';
 

@@ -1,5 +1,5 @@
 // A service's spec in the terms of its Compose file.
-import { filesLabel } from '../../common/pure/labels.ts';
+import { filesLabel } from '../../common/pure/labels/labels.ts';
 import { pathVolumeStem } from '../../common/pure/volumes/path-volumes.ts';
 import { parseTreeReferences } from '../../common/pure/stacks/tree-mounts.ts';
 import type { Mount, ServiceSpec } from '../../proto/http/docker-specs.ts';

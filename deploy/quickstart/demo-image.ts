@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { runProgram } from '../../common/platform/programs.ts';
-import { negotiateVersion, preferredApiVersion } from '../../common/pure/engine-versions.ts';
+import { negotiateVersion, preferredApiVersion } from '../../common/pure/docker/engine-versions.ts';
 import { callSocket, getJson, member } from './socket-http.ts';
 
 /** The image and the volume that demo/compose.yaml names. */

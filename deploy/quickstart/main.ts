@@ -8,7 +8,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { defaultManagerPort } from '../../common/pure/node-address.ts';
+import { defaultManagerPort } from '../../common/pure/net/node-address.ts';
 import { daemonPid, isDaemonUp, startDaemon, stopDaemon } from './daemon.ts';
 import { printDashboard, recordApiAddress } from './dashboard.ts';
 import { buildDemoImage, demoImage, hasDemoImage, removeDemoFiles } from './demo-image.ts';

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { homedir, networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
 
-import { decodeSetting } from '../../common/pure/text.ts';
+import { decodeSetting } from '../../common/pure/text/text.ts';
 
 /**
  * The paths and environment of the quick start's daemon. The daemon's own environment variables

@@ -1,4 +1,4 @@
-import { parseCidr, parseIpv4 } from '../../common/pure/ipv4.ts';
+import { parseCidr, parseIpv4 } from '../../common/pure/net/ipv4.ts';
 import type { NetworkRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { AddressSource, bareAddress } from './address-source.ts';

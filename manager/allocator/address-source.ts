@@ -8,7 +8,7 @@ import {
   subnetContains,
   subnetSize,
   type Ipv4Cidr,
-} from '../../common/pure/ipv4.ts';
+} from '../../common/pure/net/ipv4.ts';
 import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { addressSpace } from './spaces.ts';

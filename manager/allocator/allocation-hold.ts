@@ -1,6 +1,6 @@
 import { EndpointMode } from '../../proto/gen/specs.ts';
-import type { Hold } from '../specs/dependencies.ts';
-import { slotKey } from '../specs/succession.ts';
+import type { Hold } from '../specs/services/dependencies.ts';
+import { slotKey } from '../specs/tasks/succession.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';

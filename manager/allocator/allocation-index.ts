@@ -1,7 +1,7 @@
 import { asId } from '../../common/pure/ids.ts';
-import { parseIpv4 } from '../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../common/pure/net/ipv4.ts';
 import { Table } from '../../proto/gen/objects.ts';
-import { awaitsAddresses } from '../specs/succession.ts';
+import { awaitsAddresses } from '../specs/tasks/succession.ts';
 import { buildIndex, type DerivedIndex } from '../store/decider.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { keyPages } from '../store/key-pages.ts';

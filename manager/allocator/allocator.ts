@@ -1,10 +1,10 @@
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { isOverlay } from '../../common/pure/network-kinds.ts';
+import { isOverlay } from '../../common/pure/net/network-kinds.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
 import type { PortConfig } from '../../proto/gen/specs.ts';
-import { hasRun } from '../specs/dependencies.ts';
-import { isSameVersion } from '../specs/same-container.ts';
+import { hasRun } from '../specs/services/dependencies.ts';
+import { isSameVersion } from '../specs/tasks/same-container.ts';
 import {
   noDecision,
   type Budget,
@@ -25,8 +25,8 @@ import { planSubnet } from './plan-subnet.ts';
 import { planTasks } from './plan-tasks.ts';
 import { planTunnels } from './plan-tunnels.ts';
 import { portName } from './spaces.ts';
-import { commonHosts } from '../specs/routes.ts';
-import { routesOf } from '../../common/pure/service-routes.ts';
+import { commonHosts } from '../specs/routes/routes.ts';
+import { routesOf } from '../../common/pure/routes/service-routes.ts';
 
 /** The single work-queue key for allocating the tunnel addresses of all nodes. */
 const tunnelsKey = 'cluster';

@@ -1,4 +1,4 @@
-import { isOverlay } from '../../common/pure/network-kinds.ts';
+import { isOverlay } from '../../common/pure/net/network-kinds.ts';
 import { PublishMode, type ServiceSpec } from '../../proto/gen/specs.ts';
 import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';

@@ -1,4 +1,4 @@
-import { awaitsAddresses, awaitsRestart, slotKey, slotTasks } from '../specs/succession.ts';
+import { awaitsAddresses, awaitsRestart, slotKey, slotTasks } from '../specs/tasks/succession.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { bySlot } from '../store/task-groups.ts';
 import { isOver } from '../store/task-state.ts';

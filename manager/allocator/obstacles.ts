@@ -1,6 +1,6 @@
-import { protectedRange } from '../../common/pure/host-networks.ts';
+import { protectedRange } from '../../common/pure/net/host-networks.ts';
 import { asId } from '../../common/pure/ids.ts';
-import { firstAddress, formatCidr, parseCidr, type Ipv4Cidr } from '../../common/pure/ipv4.ts';
+import { firstAddress, formatCidr, parseCidr, type Ipv4Cidr } from '../../common/pure/net/ipv4.ts';
 import type { HostNetwork } from '../../proto/gen/objects.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';

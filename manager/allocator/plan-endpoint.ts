@@ -2,7 +2,7 @@ import { newServiceEndpoint, type ServiceEndpoint } from '../../proto/gen/object
 import { EndpointMode, type PortConfig } from '../../proto/gen/specs.ts';
 import type { Claim } from '../../proto/gen/changeset.ts';
 import { giveBack, take, withUnknown } from '../store/ops.ts';
-import { routeClaims } from '../specs/routes.ts';
+import { routeClaims } from '../specs/routes/routes.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { addressKey, type AddressPool, type NetworkAddress } from './address-pool.ts';
@@ -10,7 +10,7 @@ import { attachmentsOf } from './attachments.ts';
 import type { HostPorts } from './host-ports.ts';
 import { isIngress, planPorts } from './ports.ts';
 import { addressSpace, isAllocatorSpace, portSpace } from './spaces.ts';
-import { routesOf } from '../../common/pure/service-routes.ts';
+import { routesOf } from '../../common/pure/routes/service-routes.ts';
 
 /** The planned endpoint of a service, with the claims to take and release for it. */
 export interface EndpointPlan {

@@ -1,4 +1,4 @@
-import { shadowedBy } from '../../common/pure/host-networks.ts';
+import { shadowedBy } from '../../common/pure/net/host-networks.ts';
 import {
   firstAddress,
   formatCidr,
@@ -6,14 +6,14 @@ import {
   parseCidr,
   subnetsOverlap,
   type Ipv4Cidr,
-} from '../../common/pure/ipv4.ts';
+} from '../../common/pure/net/ipv4.ts';
 import {
   defaultPool,
   defaultSubnetPrefix,
   firstFreeSubnet,
   freeIngressSubnet,
   spansOf,
-} from '../../common/pure/subnet-search.ts';
+} from '../../common/pure/net/subnet-search.ts';
 import type { Claim } from '../../proto/gen/changeset.ts';
 import { newNetworkAllocation, type NetworkAllocation } from '../../proto/gen/objects.ts';
 import { take } from '../store/ops.ts';

@@ -6,14 +6,14 @@ import {
   parseCidr,
   subnetSize,
   type Ipv4Cidr,
-} from '../../common/pure/ipv4.ts';
+} from '../../common/pure/net/ipv4.ts';
 import { limits } from '../../common/pure/limits.ts';
 import {
   defaultPool,
   firstFreeSubnet,
   isDefaultPool,
   type AddressSpan,
-} from '../../common/pure/subnet-search.ts';
+} from '../../common/pure/net/subnet-search.ts';
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Facet, newNodeTunnel, Table } from '../../proto/gen/objects.ts';
 import { networksBucket, nodesBucket } from '../store/buckets.ts';

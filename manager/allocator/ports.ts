@@ -1,6 +1,6 @@
 import { asId } from '../../common/pure/ids.ts';
 import { PublishMode, type PortConfig } from '../../proto/gen/specs.ts';
-import { hostListeners } from '../specs/host-sharing.ts';
+import { hostListeners } from '../specs/services/host-sharing.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import type { HostPorts } from './host-ports.ts';

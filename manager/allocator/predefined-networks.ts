@@ -1,5 +1,5 @@
 import { asId } from '../../common/pure/ids.ts';
-import { predefinedNetworkIds } from '../../common/pure/network-kinds.ts';
+import { predefinedNetworkIds } from '../../common/pure/net/network-kinds.ts';
 import { newNetworkSpec } from '../../proto/gen/specs.ts';
 import type { NetworkRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';

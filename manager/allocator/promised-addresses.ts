@@ -1,4 +1,4 @@
-import { parseIpv4 } from '../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../common/pure/net/ipv4.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { releaseKey } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';

@@ -1,5 +1,5 @@
 import { invalid, ShoalError } from '../../common/pure/errors.ts';
-import { defaultManagerPort, nodeAddress } from '../../common/pure/node-address.ts';
+import { defaultManagerPort, nodeAddress } from '../../common/pure/net/node-address.ts';
 
 /**
  * Validates an advertised address and returns its canonical form; an IPv4 address is always in

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { PeerIdentity } from '../../common/ports/identity.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { belowFloor, floorLevel } from '../../common/pure/feature-levels.ts';
+import { belowFloor, floorLevel } from '../../common/pure/cluster/feature-levels.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { NodeId, SetId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
@@ -37,7 +37,7 @@ import { checkReach } from './near-address.ts';
 import { nodeKeySpace, notNodeKey, requireNodeKey } from './node-key.ts';
 import type { NodeSigner } from './port.ts';
 import { judgeReissue } from './reissue.ts';
-import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
+import { certificateValidityMs } from '../../common/pure/cluster/certificate-policy.ts';
 
 /** Maximum number of attempts when a join's change set is refused because of a conflict. */
 const attemptsMax = 8;

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import { parseIpv4 } from '../../common/pure/ipv4.ts';
-import { parseIpv6 } from '../../common/pure/ipv6.ts';
+import { parseIpv4 } from '../../common/pure/net/ipv4.ts';
+import { parseIpv6 } from '../../common/pure/net/ipv6.ts';
 
 /**
  * Rejects a loopback or link-local advertised address unless the connection comes from the same

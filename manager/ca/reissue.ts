@@ -1,6 +1,6 @@
-import { equalBytes } from '../../common/pure/bytes.ts';
+import { equalBytes } from '../../common/pure/text/bytes.ts';
 import { refused, ShoalError } from '../../common/pure/errors.ts';
-import { renewExpiredLabel } from '../../common/pure/labels.ts';
+import { renewExpiredLabel } from '../../common/pure/labels/labels.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';

@@ -1,4 +1,4 @@
-import { equalBytes } from '../../common/pure/bytes.ts';
+import { equalBytes } from '../../common/pure/text/bytes.ts';
 import { NodeState, Table, type ClusterLifecycle } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import { noDecision, type Decider, type DecideTime, type Decision } from '../store/decider.ts';

@@ -1,5 +1,5 @@
 import type { Entropy } from '../../common/ports/entropy.ts';
-import { equalBytes } from '../../common/pure/bytes.ts';
+import { equalBytes } from '../../common/pure/text/bytes.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { newRootRotation } from '../../proto/gen/objects.ts';
 import type { AuthorityKeys, ClusterLifecycle, RootRotation } from '../../proto/gen/objects.ts';

@@ -1,5 +1,8 @@
 import { apiCommonName } from '../../common/pure/access/api-roles.ts';
-import { certificateBackdateMs, earliestTimeMs } from '../../common/pure/certificate-policy.ts';
+import {
+  certificateBackdateMs,
+  earliestTimeMs,
+} from '../../common/pure/cluster/certificate-policy.ts';
 import type { ClusterId, NodeId } from '../../common/pure/ids.ts';
 import type { CertificateTemplate } from './port.ts';
 

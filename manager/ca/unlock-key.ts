@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { formatUnlockKey, unlockKeyBytes } from '../../common/pure/unlock-key.ts';
+import { formatUnlockKey, unlockKeyBytes } from '../../common/pure/cluster/unlock-key.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreView } from '../store/view.ts';

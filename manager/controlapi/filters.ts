@@ -1,5 +1,5 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import { hasLabel } from '../../common/pure/label-filter.ts';
+import { hasLabel } from '../../common/pure/labels/label-filter.ts';
 import type { Filters } from '../../proto/ports/cluster-api.ts';
 
 /** True when no filter of that name is given, or one of its values passes. */

@@ -1,6 +1,6 @@
 // Reads the responses of an ACME server (RFC 8555). Nothing about their shape is taken for granted.
-import { tryParseJson } from '../../common/pure/json.ts';
-import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { tryParseJson } from '../../common/pure/text/json.ts';
+import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import type { HttpsResponse } from './port.ts';
 
 export type AcmeObject = Readonly<Record<string, unknown>>;

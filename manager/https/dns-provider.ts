@@ -1,5 +1,5 @@
 // Validates the DNS provider of a zone. No error repeats a value, because a credential may be in the wrong field.
-import { isIpAddress } from '../../common/pure/address-ranges.ts';
+import { isIpAddress } from '../../common/pure/net/address-ranges.ts';
 import { refuseInput } from '../../common/pure/errors.ts';
 import { newDnsProvider, type DnsProvider } from '../../proto/gen/objects.ts';
 

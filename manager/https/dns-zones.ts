@@ -1,5 +1,5 @@
 // The zones whose hosts are proven by DNS-01. Each is a row of the certificates table.
-import { labelError, RouteLabel } from '../../common/pure/labels.ts';
+import { labelError, RouteLabel } from '../../common/pure/labels/labels.ts';
 import { Table, type DnsProvider } from '../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
 import type { StoreView } from '../store/view.ts';

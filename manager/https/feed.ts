@@ -12,14 +12,14 @@ import { RouteTls } from '../../proto/gen/specs.ts';
 import type { CertificateFeedServer } from '../../proto/rpc/certificates.ts';
 import { batches } from '../agents/dispatcher/batches.ts';
 import type { ProposerPort } from '../proposer/port.ts';
-import { parseUserList } from '../specs/user-list.ts';
+import { parseUserList } from '../specs/routes/user-list.ts';
 import type { StoreView } from '../store/view.ts';
 import { formerSecret } from './former-secret.ts';
 import { keyPemOf } from './pem-blocks.ts';
 import { hostId, stateOf } from './records.ts';
 import type { SecretCertificates } from './secret-certificate.ts';
 import { certificateSources } from './sources.ts';
-import { routesOf } from '../../common/pure/service-routes.ts';
+import { routesOf } from '../../common/pure/routes/service-routes.ts';
 
 interface FeedParts {
   readonly proposer: Pick<ProposerPort, 'view' | 'barrier'>;

@@ -3,7 +3,7 @@ import { keptSpecs } from '../stacks/rules/stack.ts';
 import type { StoreView } from '../store/view.ts';
 import { hostId, stateOf } from './records.ts';
 import type { SecretCertificate, SecretCertificates } from './secret-certificate.ts';
-import { routesOf, hostsOf } from '../../common/pure/service-routes.ts';
+import { routesOf, hostsOf } from '../../common/pure/routes/service-routes.ts';
 
 /**
  * The certificate that a host keeps after a change from `secret:NAME`, until one is issued: the longest valid one among the secrets

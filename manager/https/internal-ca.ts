@@ -1,4 +1,4 @@
-import { certificateBackdateMs } from '../../common/pure/certificate-policy.ts';
+import { certificateBackdateMs } from '../../common/pure/cluster/certificate-policy.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { toPem } from '../ca/pem.ts';
 import { rootTemplate } from '../ca/templates.ts';

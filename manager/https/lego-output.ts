@@ -1,4 +1,4 @@
-import { tryParseJson } from '../../common/pure/json.ts';
+import { tryParseJson } from '../../common/pure/text/json.ts';
 import type { DnsProvider } from '../../proto/gen/objects.ts';
 import { objectOf } from './acme-messages.ts';
 

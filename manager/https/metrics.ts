@@ -1,5 +1,5 @@
 import type { CollectedSpec, Sample } from '../../common/ports/metrics.ts';
-import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import type { RouteCertificate } from '../../proto/http/routes.ts';
 
 const expiry: CollectedSpec = {

@@ -1,4 +1,4 @@
-import { decodeBase64 } from '../../common/pure/base64.ts';
+import { decodeBase64 } from '../../common/pure/text/base64.ts';
 import { toPem } from '../ca/pem.ts';
 
 export interface PemBlock {

@@ -1,5 +1,5 @@
 // ACME Renewal Information (RFC 9773). `schedule.ts` bounds the effect of a hint.
-import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { AcmeClient } from './acme-client.ts';
 import { AcmeError, bodyOf, objectOf, retryAfterMs } from './acme-messages.ts';
 import { acmeSettingsOf } from './acme-settings.ts';

@@ -1,8 +1,8 @@
-import { defaultHost } from '../../common/pure/default-host.ts';
+import { defaultHost } from '../../common/pure/routes/default-host.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
-import { servedRoutes } from '../specs/routes.ts';
+import { servedRoutes } from '../specs/routes/routes.ts';
 import type { StoreView } from '../store/view.ts';
 import { affectsRoutes, reservedRoutes } from '../stacks/release/rules/reserved-routes.ts';
 

@@ -1,5 +1,5 @@
-import { defaultHost } from '../../common/pure/default-host.ts';
-import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { defaultHost } from '../../common/pure/routes/default-host.ts';
+import { formatRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import type { CertificateState } from '../../proto/gen/objects.ts';
 import { RouteTls } from '../../proto/gen/specs.ts';
 import type { RouteCertificate } from '../../proto/http/routes.ts';

@@ -8,8 +8,8 @@ import {
   isGarbled,
   loginRegistryOf,
 } from '../../common/pure/images/registry-auth.ts';
-import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
-import { reasonAs } from '../../common/pure/reason-formats.ts';
+import { formatRfc3339 } from '../../common/pure/time/rfc3339.ts';
+import { reasonAs } from '../../common/pure/cluster/reason-formats.ts';
 import {
   Facet,
   newRegistryLogin,

@@ -1,4 +1,4 @@
-import { floorLevel } from '../../common/pure/feature-levels.ts';
+import { floorLevel } from '../../common/pure/cluster/feature-levels.ts';
 import { catchUp } from './jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from './leader-writer.ts';
 import { levelChange } from '../membership/plan-level.ts';

@@ -16,7 +16,7 @@ import { nodeLoss } from './course.ts';
 import { restartsInPlace } from './in-place.ts';
 import { healthOf } from './node-health.ts';
 import { servicesWithNewHold } from '../stacks/rules/data-hold.ts';
-import { isPatientDrain } from '../specs/reboot.ts';
+import { isPatientDrain } from '../specs/nodes/reboot.ts';
 import { activeRelease } from '../stacks/rules/stack.ts';
 
 /** The tasks whose course the event may have changed, apart from those of `tasksRegroupedBy`. */

@@ -2,7 +2,7 @@
 import { TaskState } from '../../proto/gen/objects.ts';
 import { NodeAvailability, RestartCondition, UpdateOrder } from '../../proto/gen/specs.ts';
 import { awaitedByDrain } from '../operations/turns.ts';
-import { asksToPrepare, isRebooting, isPatientDrain } from '../specs/reboot.ts';
+import { asksToPrepare, isRebooting, isPatientDrain } from '../specs/nodes/reboot.ts';
 import { deadTasksOf, isDown } from '../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
@@ -17,8 +17,8 @@ import { isSticky } from './sticky-node.ts';
 import { isGrouped, membersWith } from '../volumes/rules/groups/groups.ts';
 import { isBelowFloor } from '../store/levels.ts';
 import { isJobSpec } from '../store/job.ts';
-import { mustStayUp } from '../specs/serving.ts';
-import { haveDied } from '../specs/dead-tasks.ts';
+import { mustStayUp } from '../specs/tasks/serving.ts';
+import { haveDied } from '../specs/tasks/dead-tasks.ts';
 
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer

@@ -2,10 +2,10 @@
 import type { Op } from '../../proto/gen/changeset.ts';
 import { CopyState, TaskState } from '../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../proto/gen/specs.ts';
-import { nodeMatcher } from '../specs/constraint.ts';
-import { isRebooting } from '../specs/reboot.ts';
-import { lastPlaced } from '../specs/succession.ts';
-import type { UnplacedCode } from '../specs/task-code.ts';
+import { nodeMatcher } from '../specs/nodes/constraint.ts';
+import { isRebooting } from '../specs/nodes/reboot.ts';
+import { lastPlaced } from '../specs/tasks/succession.ts';
+import type { UnplacedCode } from '../specs/tasks/task-code.ts';
 import { isDown } from '../store/node-status.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';

@@ -1,5 +1,5 @@
 import { NodeAvailability } from '../../proto/gen/specs.ts';
-import { nodeMatcher } from '../specs/constraint.ts';
+import { nodeMatcher } from '../specs/nodes/constraint.ts';
 import type { NodeRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { isDescribed } from '../store/node-status.ts';

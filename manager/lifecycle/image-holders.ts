@@ -1,17 +1,17 @@
 // Which nodes have a task's image, and which tasks should start there rather than wait for a registry.
 import { digestOf } from '../../common/pure/images/image-reference.ts';
-import { isMissingImage } from '../../common/pure/older-texts.ts';
+import { isMissingImage } from '../../common/pure/cluster/older-texts.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { NodeAvailability, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { pinnedImage } from '../images/rules/image-pin.ts';
-import { isSameVersion } from '../specs/same-container.ts';
-import { lastPlaced } from '../specs/succession.ts';
+import { isSameVersion } from '../specs/tasks/same-container.ts';
+import { lastPlaced } from '../specs/tasks/succession.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { healthOf } from './node-health.ts';
 import { asId } from '../../common/pure/ids.ts';
-import { nodeMatcher } from '../specs/constraint.ts';
+import { nodeMatcher } from '../specs/nodes/constraint.ts';
 import { hasOtherNode } from './in-place.ts';
 import { tieOf } from './tie.ts';
 

@@ -1,21 +1,21 @@
 // Which tasks keep their container, and with it the files outside their volumes, across a crash, a stop or a reboot.
 import { NodeAvailability, RestartCondition } from '../../proto/gen/specs.ts';
-import { nodeMatcher } from '../specs/constraint.ts';
+import { nodeMatcher } from '../specs/nodes/constraint.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { keptDatabase } from './kept-database.ts';
 import { tieOf } from './tie.ts';
-import { ComposeLabel } from '../../common/pure/labels.ts';
-import { hasBehaviour } from '../specs/behaviours.ts';
+import { ComposeLabel } from '../../common/pure/labels/labels.ts';
+import { hasBehaviour } from '../specs/services/behaviours.ts';
 import { deployedStack } from '../stacks/rules/deployed.ts';
 import { isKeptByGroup } from '../volumes/rules/groups/group-node.ts';
 import { isDown } from '../store/node-status.ts';
 import { wasStopped } from '../stacks/rules/stopped.ts';
 import { isStopped } from '../store/replicas.ts';
-import { isStoppedForReboot } from '../specs/exits.ts';
-import { isSameVersion } from '../specs/same-container.ts';
+import { isStoppedForReboot } from '../specs/tasks/exits.ts';
+import { isSameVersion } from '../specs/tasks/same-container.ts';
 import { oneOffBeforeResume } from '../volumes/rules/databases/one-offs.ts';
 
 /** True for a task of `shoal deploy` whose node starts the same container again when it ends. */

@@ -1,5 +1,5 @@
 // Whether two tasks of a slot may run at once, and which task a successor must wait for.
-import { ComposeLabel, MoveLabel } from '../../common/pure/labels.ts';
+import { ComposeLabel, MoveLabel } from '../../common/pure/labels/labels.ts';
 import {
   MountType,
   RestartCondition,
@@ -7,8 +7,8 @@ import {
   type Mount,
   type ServiceSpec,
 } from '../../proto/gen/specs.ts';
-import { hasBehaviour } from '../specs/behaviours.ts';
-import { asksToStopFirst } from '../specs/move-labels.ts';
+import { hasBehaviour } from '../specs/services/behaviours.ts';
+import { asksToStopFirst } from '../specs/services/move-labels.ts';
 import { awaitsEngine, deadTasksOf, isDown } from '../store/node-status.ts';
 import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
@@ -21,7 +21,7 @@ import { isLeftBehind } from '../standby/rules/fenced.ts';
 import { nodeLoss } from './course.ts';
 import { keptDatabase } from './kept-database.ts';
 import { tieOf } from './tie.ts';
-import { mustStayUp } from '../specs/serving.ts';
+import { mustStayUp } from '../specs/tasks/serving.ts';
 import { isDeployed } from '../stacks/rules/deployed.ts';
 import { isJobSpec } from '../store/job.ts';
 

@@ -1,5 +1,5 @@
 import { TaskState } from '../../proto/gen/objects.ts';
-import { lastExitOf } from '../specs/exits.ts';
+import { lastExitOf } from '../specs/tasks/exits.ts';
 import type { TaskRow } from '../store/rows.ts';
 
 /** Ends a pull that keeps starting over. */

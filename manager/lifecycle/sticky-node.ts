@@ -1,9 +1,9 @@
 // `shoal.placement.sticky`: a service stays on the node on which its task first ran.
 import { asId } from '../../common/pure/ids.ts';
-import { ComposeLabel } from '../../common/pure/labels.ts';
+import { ComposeLabel } from '../../common/pure/labels/labels.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
-import { hasBehaviour } from '../specs/behaviours.ts';
-import { nodeMatcher } from '../specs/constraint.ts';
+import { hasBehaviour } from '../specs/services/behaviours.ts';
+import { nodeMatcher } from '../specs/nodes/constraint.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';

@@ -1,5 +1,5 @@
 import { MountType, type TaskSpec } from '../../proto/gen/specs.ts';
-import type { Hold } from '../specs/dependencies.ts';
+import type { Hold } from '../specs/services/dependencies.ts';
 import { isDisputed } from '../store/node-machines.ts';
 import { isBelowFloor } from '../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';

@@ -1,6 +1,6 @@
 import { asId } from '../../common/pure/ids.ts';
-import { LogLabel } from '../../common/pure/labels.ts';
-import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { LogLabel } from '../../common/pure/labels/labels.ts';
+import { formatRfc3339, parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import type { TimelineLine } from '../../proto/gen/changeset.ts';
 import type { LogMessage, LogOptions } from '../../proto/ports/cluster-api.ts';
 import { historyLimit } from '../orchestrator/reaper/plan-reap.ts';

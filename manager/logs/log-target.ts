@@ -16,9 +16,9 @@ import type { StoreView } from '../store/view.ts';
 import { findTask } from '../controlapi/tasks/task.ts';
 import { findService } from '../controlapi/services/service.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { formatRfc3339, parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { ReleaseState, Table } from '../../proto/gen/objects.ts';
-import { isSameVersion } from '../specs/same-container.ts';
+import { isSameVersion } from '../specs/tasks/same-container.ts';
 import type { KeptQuery } from './kept-logs.ts';
 
 export interface LogRequest {

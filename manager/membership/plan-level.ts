@@ -1,4 +1,4 @@
-import { reasonAs } from '../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../common/pure/cluster/reason-formats.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import { nodesBucket } from '../store/buckets.ts';
 import type { Draft } from '../store/decider.ts';

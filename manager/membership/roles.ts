@@ -1,5 +1,5 @@
 import type { ClusterId, NodeId } from '../../common/pure/ids.ts';
-import { defaultManagerPort } from '../../common/pure/node-address.ts';
+import { defaultManagerPort } from '../../common/pure/net/node-address.ts';
 import { newClaim, type Claim } from '../../proto/gen/changeset.ts';
 import { newNodeLifecycle, NodeState } from '../../proto/gen/objects.ts';
 import type { NodeLifecycle } from '../../proto/gen/objects.ts';

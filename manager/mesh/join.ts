@@ -1,6 +1,6 @@
 import { invalid } from '../../common/pure/errors.ts';
 import type { JoinRequest } from '../../proto/gen/managers.ts';
-import { meshOf, sendsEncrypted } from '../specs/mesh.ts';
+import { meshOf, sendsEncrypted } from '../specs/nodes/mesh.ts';
 import type { StoreView } from '../store/view.ts';
 
 /** @throws ShoalError `invalidArgument` if the cluster encrypts all traffic and the joining node cannot */

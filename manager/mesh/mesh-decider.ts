@@ -1,6 +1,6 @@
 import { Table, type MeshState } from '../../proto/gen/objects.ts';
 import { reasonWith } from '../reports/timeline/reasons.ts';
-import { canEncrypt, meshOf } from '../specs/mesh.ts';
+import { canEncrypt, meshOf } from '../specs/nodes/mesh.ts';
 import { noDecision, type Decider, type DecideTime, type Decision } from '../store/decider.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { isDown } from '../store/node-status.ts';

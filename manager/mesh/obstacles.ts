@@ -1,5 +1,5 @@
 import { MeshStage, type MeshState } from '../../proto/gen/objects.ts';
-import { canEncrypt } from '../specs/mesh.ts';
+import { canEncrypt } from '../specs/nodes/mesh.ts';
 import { isDown } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { nodeName } from '../volumes/rules/copies.ts';

@@ -1,7 +1,7 @@
 // Judges what the nodes have found out about the paths that a switch would send traffic over.
-import { wireGuardPort } from '../../common/pure/data-plane.ts';
+import { wireGuardPort } from '../../common/pure/net/data-plane.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
-import { dataPathPortOf } from '../specs/mesh.ts';
+import { dataPathPortOf } from '../specs/nodes/mesh.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';

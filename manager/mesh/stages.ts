@@ -1,6 +1,6 @@
 // Invariant: unless the switch is forced, every node is at `stage` or `previousStage`, which are equal or neighbours.
 import { MeshStage, newMeshState, type MeshState } from '../../proto/gen/objects.ts';
-import { canEncrypt } from '../specs/mesh.ts';
+import { canEncrypt } from '../specs/nodes/mesh.ts';
 import type { Draft } from '../store/decider.ts';
 import { isDown } from '../store/node-status.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';

@@ -1,11 +1,11 @@
-import { wireGuardPort } from '../../common/pure/data-plane.ts';
+import { wireGuardPort } from '../../common/pure/net/data-plane.ts';
 import { MeshStage, type MeshState } from '../../proto/gen/objects.ts';
 import type {
   EncryptionObstacle,
   EncryptionStatus,
   NodeEncryption,
 } from '../../proto/http/encryption.ts';
-import { dataPathPortOf, meshOf, sendsEncrypted } from '../specs/mesh.ts';
+import { dataPathPortOf, meshOf, sendsEncrypted } from '../specs/nodes/mesh.ts';
 import { isDown } from '../store/node-status.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';

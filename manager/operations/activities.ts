@@ -1,10 +1,10 @@
 // Derives from the store what the stacks and their volumes are doing.
-import { shellQuote } from '../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../common/pure/text/shell-quote.ts';
 import { DataPhase, type Release, type VolumeOperation, Table } from '../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../proto/gen/specs.ts';
 import { deadlines } from '../deadlines.ts';
 import { isHeldByData, stopsStack } from '../stacks/rules/data-hold.ts';
-import { asksForReboot, isPatientDrain, liveClusterLock } from '../specs/reboot.ts';
+import { asksForReboot, isPatientDrain, liveClusterLock } from '../specs/nodes/reboot.ts';
 import { activeRelease, partsOf, releaseTitle } from '../stacks/rules/stack.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { type StackRow, stackKey } from '../store/tables/stacks.ts';

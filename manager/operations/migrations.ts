@@ -1,8 +1,8 @@
 // A release's migration stops no task, but other jobs and one-offs must not work on the data at the same time.
 import { type Release, StepState, Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { isScheduled } from '../specs/cron-labels.ts';
-import { hasJobCompleted } from '../specs/job.ts';
+import { isScheduled } from '../specs/services/cron-labels.ts';
+import { hasJobCompleted } from '../specs/services/job.ts';
 import { isChanged, isMember, partsOf, serviceOfPart } from '../stacks/rules/stack.ts';
 import { isJobSpec } from '../store/job.ts';
 import { type PartRow, stackKey } from '../store/tables/stacks.ts';

@@ -1,11 +1,11 @@
 // What releases, jobs and drains ask of the table.
 import { asId } from '../../common/pure/ids.ts';
 import { type Release, ReleaseState, Table } from '../../proto/gen/objects.ts';
-import { isScheduled } from '../specs/cron-labels.ts';
-import { type Hold, placementHold } from '../specs/dependencies.ts';
+import { isScheduled } from '../specs/services/cron-labels.ts';
+import { type Hold, placementHold } from '../specs/services/dependencies.ts';
 import { deployedStack, isDeployed } from '../stacks/rules/deployed.ts';
-import { isPatientDrain } from '../specs/reboot.ts';
-import { isSameVersion } from '../specs/same-container.ts';
+import { isPatientDrain } from '../specs/nodes/reboot.ts';
+import { isSameVersion } from '../specs/tasks/same-container.ts';
 import {
   activeRelease,
   oneOffsOfStack,

@@ -10,10 +10,10 @@ import {
 } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { runtimeDependencies } from '../stacks/rules/compose-dependencies.ts';
-import { isScheduled } from '../specs/cron-labels.ts';
+import { isScheduled } from '../specs/services/cron-labels.ts';
 import { isHeldByData } from '../stacks/rules/data-hold.ts';
 import { isDeployed } from '../stacks/rules/deployed.ts';
-import { isSameVersion } from '../specs/same-container.ts';
+import { isSameVersion } from '../specs/tasks/same-container.ts';
 import {
   isChanged,
   partsOf,

@@ -1,4 +1,4 @@
-import { freeBytes } from '../../common/pure/bytes.ts';
+import { freeBytes } from '../../common/pure/text/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { limits } from '../../common/pure/limits.ts';

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../common/ports/api-call.ts';
 import { invalid, ShoalError } from '../../common/pure/errors.ts';
-import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { newCertificateState, Table, type DnsProvider } from '../../proto/gen/objects.ts';
 import { RouteTls } from '../../proto/gen/specs.ts';
 import type { DnsProviderChange, StoredDnsProvider } from '../../proto/http/dns-providers.ts';

@@ -1,8 +1,8 @@
 // Puts the routes of a stack into maintenance. That has a table of its own, so that no deploy, rollback or `compose down` ends it.
-import { isAddressRange } from '../../common/pure/address-ranges.ts';
+import { isAddressRange } from '../../common/pure/net/address-ranges.ts';
 import { refuseInput, ShoalError } from '../../common/pure/errors.ts';
-import { reasonAs } from '../../common/pure/reason-formats.ts';
-import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { reasonAs } from '../../common/pure/cluster/reason-formats.ts';
+import { formatRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { newMaintainedStack, Table } from '../../proto/gen/objects.ts';
 import { newMaintenance, type Maintenance } from '../../proto/gen/specs.ts';
 import type { MaintenanceChange, StackMaintenance } from '../../proto/http/routes.ts';

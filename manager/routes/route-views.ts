@@ -1,5 +1,5 @@
 import { asId } from '../../common/pure/ids.ts';
-import { LoginLabel, GuardLabel } from '../../common/pure/labels.ts';
+import { LoginLabel, GuardLabel } from '../../common/pure/labels/labels.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import type { NodeRouteReport } from '../../proto/gen/routes.ts';
 import { RouteTls, type HttpRoute, type RouteSettings } from '../../proto/gen/specs.ts';
@@ -8,15 +8,19 @@ import { endpointSetOf } from '../agents/dispatcher/endpoint-set.ts';
 import { certificateProblems } from '../https/status.ts';
 import { loginOutage } from '../reports/problems/routes.ts';
 import { engineDoubt } from '../reports/timeline/engine-outage.ts';
-import { lacksEngine } from '../specs/serving.ts';
-import { guardLabelsOf } from '../specs/guard-labels.ts';
-import { tlsLabelValue } from '../specs/route-labels.ts';
-import { routeOwner, routeSettingsOf } from '../specs/routes.ts';
+import { lacksEngine } from '../specs/tasks/serving.ts';
+import { guardLabelsOf } from '../specs/routes/guard-labels.ts';
+import { tlsLabelValue } from '../specs/routes/route-labels.ts';
+import { routeOwner, routeSettingsOf } from '../specs/routes/routes.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { dormantLabelWarning } from '../controlapi/validate/dormant-labels.ts';
-import { listedPorts, routesOf, maintenanceOfRoute } from '../../common/pure/service-routes.ts';
-import { labelsByRoute } from '../../common/pure/route-names.ts';
+import {
+  listedPorts,
+  routesOf,
+  maintenanceOfRoute,
+} from '../../common/pure/routes/service-routes.ts';
+import { labelsByRoute } from '../../common/pure/routes/route-names.ts';
 
 interface Views {
   /** What the caller may see. */

@@ -1,4 +1,4 @@
-import { needsPaths, untestedNodes } from '../specs/paths.ts';
+import { needsPaths, untestedNodes } from '../specs/nodes/paths.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';

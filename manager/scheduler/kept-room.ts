@@ -1,4 +1,4 @@
-import { placementHold } from '../specs/dependencies.ts';
+import { placementHold } from '../specs/services/dependencies.ts';
 import { dependentsKey } from '../store/dependency-label.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';

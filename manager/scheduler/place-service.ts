@@ -1,6 +1,6 @@
 import { newUnplacedTasks, type UnplacedTasks } from '../../proto/gen/objects.ts';
-import type { Hold } from '../specs/dependencies.ts';
-import type { UnplacedCode } from '../specs/task-code.ts';
+import type { Hold } from '../specs/services/dependencies.ts';
+import type { UnplacedCode } from '../specs/tasks/task-code.ts';
 import type { Budget } from '../store/decider.ts';
 import type { SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -11,7 +11,7 @@ import { placeTied } from './place-tied.ts';
 import type { Failing } from './recent-failures.ts';
 import { isBetter, isLessLoaded, reluctanceOf, type NodeScore } from './node-score.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
-import { unreachedNodes } from '../specs/paths.ts';
+import { unreachedNodes } from '../specs/nodes/paths.ts';
 import { bindsOthers, mayBeTied } from '../lifecycle/destination.ts';
 import { nodesAwaitingWork } from '../operations/turns.ts';
 

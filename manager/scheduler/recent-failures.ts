@@ -1,7 +1,11 @@
 import { TaskState } from '../../proto/gen/objects.ts';
 import type { TaskRow } from '../store/rows.ts';
-import { exitsSince, failuresMax, failureWindowMs } from '../../common/pure/restart-rules.ts';
-import { hasCrashed } from '../specs/serving.ts';
+import {
+  exitsSince,
+  failuresMax,
+  failureWindowMs,
+} from '../../common/pure/docker/restart-rules.ts';
+import { hasCrashed } from '../specs/tasks/serving.ts';
 
 /** Tasks of one service that failed on one node. */
 interface NodeFailures {

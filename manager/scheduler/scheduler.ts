@@ -18,7 +18,7 @@ import {
   type Decision,
   type Draft,
 } from '../store/decider.ts';
-import { dependentsAffectedBy, type Hold } from '../specs/dependencies.ts';
+import { dependentsAffectedBy, type Hold } from '../specs/services/dependencies.ts';
 import { taskOf, type ServiceEvent, type StoreEvent } from '../store/events.ts';
 import { keyPages } from '../store/key-pages.ts';
 import { homeOf, putOp, readOf, withUnknown } from '../store/ops.ts';

@@ -10,7 +10,7 @@ import { isNearlyFull } from './node-score.ts';
 import { demandOf } from './place-group.ts';
 import { addTo } from './service-counts.ts';
 import { labelValue } from './spread.ts';
-import { unreachedNodes } from '../specs/paths.ts';
+import { unreachedNodes } from '../specs/nodes/paths.ts';
 import { describeImpairment, healthOf } from '../lifecycle/node-health.ts';
 
 /** The nodes as they will be after the moves planned so far, shared by the services of one plan. */

@@ -1,5 +1,11 @@
 import { TaskState } from '../../proto/gen/objects.ts';
-import { awaitsRestart, lastPlaced, needsRoom, slotKey, slotTasks } from '../specs/succession.ts';
+import {
+  awaitsRestart,
+  lastPlaced,
+  needsRoom,
+  slotKey,
+  slotTasks,
+} from '../specs/tasks/succession.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';

@@ -1,5 +1,5 @@
 import type { RpcChannel } from '../../common/ports/rpc.ts';
-import { withBytes } from '../../common/pure/progress-text.ts';
+import { withBytes } from '../../common/pure/text/progress-text.ts';
 import { newFetchImageRequest } from '../../proto/gen/images.ts';
 import { newInspectVolumesRequest } from '../../proto/gen/volumes.ts';
 import { imageFetchesClient } from '../../proto/rpc/images.ts';

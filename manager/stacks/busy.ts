@@ -1,6 +1,6 @@
 // Words for what the table of operations rules on a request that changes a stack.
 import { ShoalError } from '../../common/pure/errors.ts';
-import { shellQuote } from '../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../common/pure/text/shell-quote.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import type { StackPlan } from '../../proto/http/stacks.ts';
 import type { Activity, Wanted } from '../operations/activity.ts';

@@ -10,7 +10,7 @@ import type {
   StackApi,
 } from '../../proto/ports/stack-api.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { reasonAs } from '../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../common/pure/cluster/reason-formats.ts';
 import { ReleaseState, Table } from '../../proto/gen/objects.ts';
 import type { OneOffCreated, OneOffStatus } from '../../proto/http/one-offs.ts';
 import type * as http from '../../proto/http/stacks.ts';

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
-import { readUtf8 } from '../../common/pure/utf8.ts';
+import { formatRfc3339, parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
+import { readUtf8 } from '../../common/pure/text/utf8.ts';
 import type { StoreView } from './view.ts';
 
 /** Version of the backup format (docs/reference/restore.md): a line with this version, a line of JSON, then a snapshot of the store. */

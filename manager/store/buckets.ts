@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { routesOf } from '../../common/pure/service-routes.ts';
+import { routesOf } from '../../common/pure/routes/service-routes.ts';
 
 /*
  * A bucket is a versioned set of rows. Reading its version lets a change set require that no row

@@ -1,4 +1,4 @@
-import { dependsOnLabel, labelRule } from '../../common/pure/labels.ts';
+import { dependsOnLabel, labelRule } from '../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 

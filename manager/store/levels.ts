@@ -5,7 +5,7 @@ import {
   newestLevel,
   releaseAt,
   type Feature,
-} from '../../common/pure/feature-levels.ts';
+} from '../../common/pure/cluster/feature-levels.ts';
 
 export { newestLevel, type Feature };
 

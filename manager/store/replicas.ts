@@ -1,4 +1,4 @@
-import { labelWord, VerbLabel } from '../../common/pure/labels.ts';
+import { labelWord, VerbLabel } from '../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import type { ServiceRow } from './rows.ts';
 

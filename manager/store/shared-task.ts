@@ -1,4 +1,4 @@
-import { equalBytes } from '../../common/pure/bytes.ts';
+import { equalBytes } from '../../common/pure/text/bytes.ts';
 import { encodeTaskSpec } from '../../proto/gen/specs.ts';
 import type { ServiceSpec, TaskSpec } from '../../proto/gen/specs.ts';
 

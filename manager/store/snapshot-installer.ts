@@ -1,4 +1,4 @@
-import { concatBytes, freeBytes } from '../../common/pure/bytes.ts';
+import { concatBytes, freeBytes } from '../../common/pure/text/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';

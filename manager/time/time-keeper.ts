@@ -4,7 +4,7 @@ import { NodeState, Table } from '../../proto/gen/objects.ts';
 import { catchUp } from '../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../leader/leader-writer.ts';
 import { activeRelease } from '../stacks/rules/stack.ts';
-import { agreeing, betterTime, type ClockReading } from '../specs/clock-vote.ts';
+import { agreeing, betterTime, type ClockReading } from '../specs/nodes/clock-vote.ts';
 import { isImpossible, timeSlackMs } from '../store/time/step-plan.ts';
 import { mapTimes } from '../store/time/stored-times.ts';
 import type { StoreView } from '../store/view.ts';

@@ -1,6 +1,6 @@
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { isProxyLimit } from '../../common/pure/proxy-limits.ts';
+import { isProxyLimit } from '../../common/pure/routes/proxy-limits.ts';
 import {
   newTrafficReport,
   newVersionTraffic,
@@ -8,8 +8,8 @@ import {
   type VersionTraffic,
 } from '../../proto/gen/traffic.ts';
 import type { StoreView } from '../store/view.ts';
-import { namedRoute } from '../specs/routes.ts';
-import { isRouteName } from '../../common/pure/route-names.ts';
+import { namedRoute } from '../specs/routes/routes.ts';
+import { isRouteName } from '../../common/pure/routes/route-names.ts';
 
 /** More requests in flight, or WebSockets, than one proxy can have. */
 export const openMax = 50_000;

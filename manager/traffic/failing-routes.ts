@@ -1,8 +1,8 @@
 import { asId, type ServiceId } from '../../common/pure/ids.ts';
 import type { VersionTraffic } from '../../proto/gen/traffic.ts';
 import { deployedStack } from '../stacks/rules/deployed.ts';
-import { upSinceMs } from '../specs/exits.ts';
-import { isServing } from '../specs/serving.ts';
+import { upSinceMs } from '../specs/tasks/exits.ts';
+import { isServing } from '../specs/tasks/serving.ts';
 import type { StoreView } from '../store/view.ts';
 import {
   allFailed,
@@ -19,7 +19,7 @@ import {
   type TrafficFigures,
   type TrafficView,
 } from './traffic-view.ts';
-import { namedRoute } from '../specs/routes.ts';
+import { namedRoute } from '../specs/routes/routes.ts';
 
 /** A streak without a request for this long is forgotten. */
 const keptMs = 86_400_000;

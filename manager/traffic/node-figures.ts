@@ -6,7 +6,7 @@ import {
 } from '../../proto/gen/traffic.ts';
 import { asFirst } from './clamp.ts';
 import { Series } from './series.ts';
-import { maxServiceRoutes } from '../../common/pure/service-routes.ts';
+import { maxServiceRoutes } from '../../common/pure/routes/service-routes.ts';
 
 /** An announced report that has not come after this time is overdue. */
 const lateMs = 3_000;

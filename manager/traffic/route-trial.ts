@@ -1,6 +1,6 @@
 import type { RouteProbe } from '../../proto/gen/routes.ts';
-import { isGoodStatus } from '../specs/route-probe.ts';
-import { isServing } from '../specs/serving.ts';
+import { isGoodStatus } from '../specs/routes/route-probe.ts';
+import { isServing } from '../specs/tasks/serving.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { fewRequests, momentMs } from './route-judge.ts';

@@ -1,18 +1,18 @@
 import { isIP } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
 
-import { isShoalDevice } from '../../common/pure/data-plane.ts';
+import { isShoalDevice } from '../../common/pure/net/data-plane.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { protectedRange, type HostNetworkLike } from '../../common/pure/host-networks.ts';
-import { defaultManagerPort, nodeAddress } from '../../common/pure/node-address.ts';
+import { protectedRange, type HostNetworkLike } from '../../common/pure/net/host-networks.ts';
+import { defaultManagerPort, nodeAddress } from '../../common/pure/net/node-address.ts';
 import type { Identity } from '../roles/identity.ts';
-import { formatCidr, parseCidr, parseIpv4, subnetsOverlap } from '../../common/pure/ipv4.ts';
-import type { Ipv4Cidr } from '../../common/pure/ipv4.ts';
+import { formatCidr, parseCidr, parseIpv4, subnetsOverlap } from '../../common/pure/net/ipv4.ts';
+import type { Ipv4Cidr } from '../../common/pure/net/ipv4.ts';
 import {
   defaultPool,
   defaultSubnetPrefix,
   freeIngressSubnet,
-} from '../../common/pure/subnet-search.ts';
+} from '../../common/pure/net/subnet-search.ts';
 
 /** Address pools from which a cluster allocates network subnets. */
 export const maxAddressPools = 256;

@@ -1,16 +1,21 @@
 // Keeps a cluster off the ports and subnets of a Docker swarm that runs on the same engine.
 import type { Clock } from '../../common/ports/clock.ts';
 import type { EngineApi, EngineSwarm } from '../../common/ports/engine-api.ts';
-import { defaultDataPathPort, wireGuardPort } from '../../common/pure/data-plane.ts';
+import { defaultDataPathPort, wireGuardPort } from '../../common/pure/net/data-plane.ts';
 import { refused } from '../../common/pure/errors.ts';
-import { formatCidr, parseCidr, subnetsOverlap, type Ipv4Cidr } from '../../common/pure/ipv4.ts';
-import { defaultManagerPort } from '../../common/pure/node-address.ts';
+import {
+  formatCidr,
+  parseCidr,
+  subnetsOverlap,
+  type Ipv4Cidr,
+} from '../../common/pure/net/ipv4.ts';
+import { defaultManagerPort } from '../../common/pure/net/node-address.ts';
 import {
   defaultPool,
   firstFreeSubnet,
   isDefaultPool,
   spansOf,
-} from '../../common/pure/subnet-search.ts';
+} from '../../common/pure/net/subnet-search.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
 import { orUndefined } from '../../common/run/failures.ts';
 import { hostPortText, type HostPort } from './addresses.ts';

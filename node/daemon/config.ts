@@ -4,9 +4,9 @@ import { isAbsolute, resolve } from 'node:path';
 
 import type { LogLevel } from '../../common/ports/log.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { isNodePlace, nodeAddress } from '../../common/pure/node-address.ts';
-import { decodeSetting } from '../../common/pure/text.ts';
-import { utf8Length } from '../../common/pure/utf8.ts';
+import { isNodePlace, nodeAddress } from '../../common/pure/net/node-address.ts';
+import { decodeSetting } from '../../common/pure/text/text.ts';
+import { utf8Length } from '../../common/pure/text/utf8.ts';
 import type { NatsSettings } from '../../manager/reports/events/nats/settings.ts';
 import { chooseDataRoot } from '../dataroot/choose.ts';
 import { natsOptions, parseNatsSettings } from './nats-config.ts';

@@ -1,7 +1,7 @@
 import type { Commands } from '../../common/ports/commands.ts';
 import { lastingRefusal } from '../../common/pure/errors.ts';
-import { parseIpv6 } from '../../common/pure/ipv6.ts';
-import { isPublicAddress } from '../../common/pure/public-address.ts';
+import { parseIpv6 } from '../../common/pure/net/ipv6.ts';
+import { isPublicAddress } from '../../common/pure/net/public-address.ts';
 import { errorOf } from '../../common/run/failures.ts';
 import { WireGuardDevices } from '../../worker/network/encryption/wireguard-devices.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';

@@ -1,11 +1,11 @@
 import { readKernelFile } from '../../common/platform/host-gauges.ts';
 
-import { isShoalDevice } from '../../common/pure/data-plane.ts';
-import { readRouteTable, routeTablePath } from '../../common/pure/host-networks.ts';
-import { parseIpv4 } from '../../common/pure/ipv4.ts';
+import { isShoalDevice } from '../../common/pure/net/data-plane.ts';
+import { readRouteTable, routeTablePath } from '../../common/pure/net/host-networks.ts';
+import { parseIpv4 } from '../../common/pure/net/ipv4.ts';
 import { newHostNetwork, type HostNetwork } from '../../proto/gen/objects.ts';
 import type { Interfaces } from './addresses.ts';
-import { addressDescription } from '../../common/pure/host-formats.ts';
+import { addressDescription } from '../../common/pure/host/host-formats.ts';
 
 /**
  * Files that list the host's DNS servers. The second names those behind systemd-resolved's loopback

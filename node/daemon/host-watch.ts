@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import type { Clock } from '../../common/ports/clock.ts';
-import { parseIpv4 } from '../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../common/pure/net/ipv4.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { HostNetwork, NodeDescription } from '../../proto/gen/objects.ts';
 import type { HostNetworks } from '../../worker/network/subnet-guard.ts';

@@ -1,6 +1,6 @@
 import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { humanBytes } from '../../common/pure/byte-size.ts';
+import { humanBytes } from '../../common/pure/text/byte-size.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { copiesDirectory } from '../../common/pure/standby/standby-paths.ts';
 import { CopyFiles } from '../../worker/standby/platform/copy-files.ts';

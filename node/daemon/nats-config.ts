@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 
 import { invalid } from '../../common/pure/errors.ts';
-import { decodeValue } from '../../common/pure/text.ts';
+import { decodeValue } from '../../common/pure/text/text.ts';
 import type {
   NatsLogin,
   NatsSecret,

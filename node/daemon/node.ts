@@ -14,7 +14,7 @@ import type {
   SwarmState,
 } from '../../proto/ports/node-control.ts';
 import { messageOf, isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
-import { parseUnlockKey } from '../../common/pure/unlock-key.ts';
+import { parseUnlockKey } from '../../common/pure/cluster/unlock-key.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
 import { EventHistory } from '../../manager/controlapi/events/event-history.ts';
 import type { Bootstrap } from '../../manager/bootstrap/bootstrap.ts';

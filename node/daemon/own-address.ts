@@ -2,7 +2,7 @@ import type { Log } from '../../common/ports/log.ts';
 import type { RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { nodeAddress } from '../../common/pure/node-address.ts';
+import { nodeAddress } from '../../common/pure/net/node-address.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';

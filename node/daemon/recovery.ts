@@ -1,7 +1,7 @@
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { InitRequest } from '../../proto/ports/node-control.ts';
-import { freeBytes } from '../../common/pure/bytes.ts';
+import { freeBytes } from '../../common/pure/text/bytes.ts';
 import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
 import { driverOptions } from '../../manager/consensus/options.ts';
 import { Storage } from '../../manager/consensus/storage.ts';

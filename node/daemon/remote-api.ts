@@ -3,7 +3,7 @@ import { RemoteListener, type RemoteListenerParts } from '../remoteapi/remote-li
 import type { DaemonConfig } from './config.ts';
 import type { Node } from './node.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { defaultApiPort } from '../../common/pure/node-address.ts';
+import { defaultApiPort } from '../../common/pure/net/node-address.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 
 const labelPollMs = 3000;

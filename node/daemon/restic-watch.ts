@@ -1,7 +1,7 @@
 import { findProgram } from '../../common/platform/find-program.ts';
 import { runProgram } from '../../common/platform/programs.ts';
 import type { Clock } from '../../common/ports/clock.ts';
-import { versionIn } from '../../common/pure/host-programs.ts';
+import { versionIn } from '../../common/pure/host/host-programs.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 
 const pollMs = 30_000;

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { RestoreRequest } from '../../proto/ports/node-control.ts';
-import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
+import { certificateValidityMs } from '../../common/pure/cluster/certificate-policy.ts';
 import { newId, type NodeId, type SetId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { separateFromOriginal } from '../../manager/backups/cluster-restore/rehearsal.ts';

@@ -19,7 +19,7 @@ import { mayLeaveVolumes } from '../../worker/task/image-volumes.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
 import type { Disk } from '../../common/ports/disk.ts';
-import { isKeptName, taskLabels } from '../../common/pure/task-labels.ts';
+import { isKeptName, taskLabels } from '../../common/pure/docker/task-labels.ts';
 import { stopGraceMs } from '../../worker/agent/assignment-facts.ts';
 import { Journal } from '../../worker/journal/journal.ts';
 import { leaveCopies } from './left-copies.ts';

@@ -6,11 +6,15 @@ import type { EngineApi, EngineInfo } from '../../common/ports/engine-api.ts';
 import type { HostMemory } from '../../common/ports/host-memory.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
 import type { Net } from '../../common/ports/net.ts';
-import { routedBridgePrefix, tunnelDevice, wireGuardPrefix } from '../../common/pure/data-plane.ts';
+import {
+  routedBridgePrefix,
+  tunnelDevice,
+  wireGuardPrefix,
+} from '../../common/pure/net/data-plane.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { readVersions, versionsScript } from '../../common/pure/host-programs.ts';
-import { addressOfPlace } from '../../common/pure/node-address.ts';
-import { isSnapEngine } from '../../common/pure/snap-engine.ts';
+import { readVersions, versionsScript } from '../../common/pure/host/host-programs.ts';
+import { addressOfPlace } from '../../common/pure/net/node-address.ts';
+import { isSnapEngine } from '../../common/pure/docker/snap-engine.ts';
 import {
   newDialResult,
   newDiskFacts,
@@ -32,7 +36,7 @@ import { attempt } from './attempt.ts';
 import type { Attempt } from './judge/observation.ts';
 import { kernelWithoutDrbd } from './next-kernel.ts';
 import type { UdpHost } from './port.ts';
-import { forLastRelease } from '../../common/pure/last-release.ts';
+import { forLastRelease } from '../../common/pure/cluster/last-release.ts';
 
 /** How long each part of an inspection may take, milliseconds. The parts run concurrently. */
 export const inspectionPartMs = 5000;

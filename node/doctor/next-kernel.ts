@@ -1,7 +1,7 @@
 import type { Commands } from '../../common/ports/commands.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
-import { newestKernel } from '../../common/pure/newest-kernel.ts';
+import { newestKernel } from '../../common/pure/host/newest-kernel.ts';
 
 /** The release of the newest installed kernel, which a reboot starts, if it lacks the drbd module. Empty otherwise, or if that is unknown. */
 export async function kernelWithoutDrbd(

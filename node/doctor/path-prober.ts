@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
-import { parseIpv4 } from '../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../common/pure/net/ipv4.ts';
 import type { CollectProbesResponse, SendProbesRequest } from '../../proto/gen/diagnosis.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
 import { wireMtu } from '../../worker/dataplane/kernel/node-plan.ts';

@@ -1,12 +1,12 @@
 // Decides which nodes one run of the doctor asks, and which addresses each of them tests.
-import { naturalKey } from '../../common/pure/natural-key.ts';
+import { naturalKey } from '../../common/pure/text/natural-key.ts';
 import type { ClusterView, NetworkView, NodeView } from '../../proto/ports/cluster-api.ts';
 import type { NodeFacts } from '../../proto/ports/node-control.ts';
-import { defaultDataPathPort, wireGuardPort } from '../../common/pure/data-plane.ts';
-import { parseIpv4 } from '../../common/pure/ipv4.ts';
-import { isEncrypted, isOverlay, mtuOption } from '../../common/pure/network-kinds.ts';
+import { defaultDataPathPort, wireGuardPort } from '../../common/pure/net/data-plane.ts';
+import { parseIpv4 } from '../../common/pure/net/ipv4.ts';
+import { isEncrypted, isOverlay, mtuOption } from '../../common/pure/net/network-kinds.ts';
 import { consensusAddress } from '../../manager/membership/addresses.ts';
-import { seemsBehindNat } from '../../manager/specs/paths.ts';
+import { seemsBehindNat } from '../../manager/specs/nodes/paths.ts';
 import { MeshStage, NodeState } from '../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../proto/gen/specs.ts';
 import type { ManagerPort, NodeInfo, Scope } from './judge/observation.ts';

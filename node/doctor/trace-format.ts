@@ -2,7 +2,7 @@
 //
 // The table notes a probe at each stage of the host's packet path, so the last stage names what dropped it. It discards the probe after the
 // last firewall chain, so no container and no DNS server receives one.
-import { dnsPort, routedBridgePrefix, tunnelDevice } from '../../common/pure/data-plane.ts';
+import { dnsPort, routedBridgePrefix, tunnelDevice } from '../../common/pure/net/data-plane.ts';
 import { TraceStage, type ProbeTrace } from '../../proto/gen/diagnosis.ts';
 import { listAt, textAt } from '../../worker/dataplane/kernel/json-output.ts';
 import { setElements } from './probe-format.ts';

@@ -1,6 +1,6 @@
 import { invalid, ShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
-import { type JsonValue, parseUntrustedJson } from '../../common/pure/json.ts';
+import { type JsonValue, parseUntrustedJson } from '../../common/pure/text/json.ts';
 import type { Call } from './call.ts';
 import type { Headers } from './http.ts';
 import { maxApiBodyBytes } from './limits.ts';

@@ -1,11 +1,11 @@
-import { concatBytes } from '../../common/pure/bytes.ts';
-import { negotiateVersion, newestApiVersion } from '../../common/pure/engine-versions.ts';
+import { concatBytes } from '../../common/pure/text/bytes.ts';
+import { negotiateVersion, newestApiVersion } from '../../common/pure/docker/engine-versions.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { decodeUtf8 } from '../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../common/pure/text/utf8.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
-import { type JsonValue, parseExactJson } from '../../common/pure/json.ts';
+import { type JsonValue, parseExactJson } from '../../common/pure/text/json.ts';
 import type { Call } from './call.ts';
 import type { EngineHttp, EngineRequest, EngineResponse } from './engine-port.ts';
 import type { Response } from './http.ts';

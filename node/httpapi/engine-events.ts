@@ -1,5 +1,5 @@
 import { isShoalError } from '../../common/pure/errors.ts';
-import { decodeUtf8 } from '../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../common/pure/text/utf8.ts';
 import type { Call } from './call.ts';
 import { type EngineAnswer, type EngineCalls, relayAnswer } from './engine-calls.ts';
 import type { EngineResponse } from './engine-port.ts';

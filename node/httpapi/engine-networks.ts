@@ -1,7 +1,7 @@
 import { isShoalError } from '../../common/pure/errors.ts';
-import { networkIdLabel } from '../../common/pure/network-kinds.ts';
-import { JsonFields } from '../../common/pure/json-fields.ts';
-import { isJsonObject, type JsonObject, type JsonValue } from '../../common/pure/json.ts';
+import { networkIdLabel } from '../../common/pure/net/network-kinds.ts';
+import { JsonFields } from '../../common/pure/text/json-fields.ts';
+import { isJsonObject, type JsonObject, type JsonValue } from '../../common/pure/text/json.ts';
 import type { Call } from './call.ts';
 import { decodeJson, type EngineCalls } from './engine-calls.ts';
 import { apiEngineMs } from './limits.ts';

@@ -1,4 +1,4 @@
-import { hasLabel } from '../../common/pure/label-filter.ts';
+import { hasLabel } from '../../common/pure/labels/label-filter.ts';
 import { anyOf } from '../../manager/controlapi/filters.ts';
 import type { ClusterEvent, Filters } from '../../proto/ports/cluster-api.ts';
 

@@ -7,7 +7,7 @@ import {
   type ServiceSpec,
   type TaskSpec,
 } from '../../proto/gen/specs.ts';
-import { JsonFields } from '../../common/pure/json-fields.ts';
+import { JsonFields } from '../../common/pure/text/json-fields.ts';
 import type { Call } from './call.ts';
 import { decodeJson } from './engine-calls.ts';
 import { booleanParameter } from './query.ts';

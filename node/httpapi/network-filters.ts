@@ -1,7 +1,7 @@
-import { parseDuration } from '../../common/pure/duration.ts';
+import { parseDuration } from '../../common/pure/time/duration.ts';
 import { invalid } from '../../common/pure/errors.ts';
-import { hasLabel } from '../../common/pure/label-filter.ts';
-import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { hasLabel } from '../../common/pure/labels/label-filter.ts';
+import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { anyOf } from '../../manager/controlapi/filters.ts';
 import type { Filters } from '../../proto/ports/cluster-api.ts';
 import type { ShownNetwork } from './shapes/network.ts';

@@ -1,7 +1,7 @@
 import { invalid, ShoalError } from '../../common/pure/errors.ts';
-import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import type { Filters } from '../../proto/ports/cluster-api.ts';
-import { isJsonObject, type JsonValue, parseUntrustedJson } from '../../common/pure/json.ts';
+import { isJsonObject, type JsonValue, parseUntrustedJson } from '../../common/pure/text/json.ts';
 
 /** A request's query, of which only the parameters `Name` may be read. */
 export interface Query<Name extends string = string> {

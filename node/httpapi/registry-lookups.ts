@@ -7,15 +7,15 @@ import {
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import { awaitWithin } from '../../common/run/deadline.ts';
-import { isJsonObject } from '../../common/pure/json.ts';
-import { JsonFields } from '../../common/pure/json-fields.ts';
+import { isJsonObject } from '../../common/pure/text/json.ts';
+import { JsonFields } from '../../common/pure/text/json-fields.ts';
 import type { Call } from './call.ts';
 import type { EngineAnswer, EngineCalls } from './engine-calls.ts';
 import type { ClusterLookups } from './cluster-lookups.ts';
 import { apiEnginePingMs } from './limits.ts';
 import { deadlines } from '../deadlines.ts';
 import { isRegistryRefusal } from '../../common/pure/images/registry-auth.ts';
-import { decodeUtf8 } from '../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../common/pure/text/utf8.ts';
 
 /**
  * Timeout of a registry lookup for a pull, or if the image is known to come from that registry, or

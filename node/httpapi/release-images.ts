@@ -1,7 +1,7 @@
 import type { ImageAnswer } from '../../proto/ports/stack-api.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { newPlatform, type Platform } from '../../proto/gen/specs.ts';
-import { JsonFields } from '../../common/pure/json-fields.ts';
+import { JsonFields } from '../../common/pure/text/json-fields.ts';
 import type { Call } from './call.ts';
 import { decodeJson } from './engine-calls.ts';
 import type { RegistryLookups } from './registry-lookups.ts';

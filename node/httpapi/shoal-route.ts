@@ -1,4 +1,4 @@
-import { JsonFields } from '../../common/pure/json-fields.ts';
+import { JsonFields } from '../../common/pure/text/json-fields.ts';
 import type { InputOf, ParamsOf, ResponseOf, RouteKey } from '../../proto/http/shoal-routes.ts';
 import { shoalRoutes } from '../../proto/http/shoal-routes.ts';
 import { readJsonBody } from './body.ts';

@@ -1,7 +1,7 @@
 // `docker ps --filter is-task`. The engine cannot apply it, because it knows only the tasks of its own swarm.
-import { JsonFields } from '../../common/pure/json-fields.ts';
-import { isJsonObject, type JsonObject } from '../../common/pure/json.ts';
-import { logProbePrefix, taskLabels } from '../../common/pure/task-labels.ts';
+import { JsonFields } from '../../common/pure/text/json-fields.ts';
+import { isJsonObject, type JsonObject } from '../../common/pure/text/json.ts';
+import { logProbePrefix, taskLabels } from '../../common/pure/docker/task-labels.ts';
 import { decodeJson, type EngineAnswer } from './engine-calls.ts';
 import { objectsOf } from './engine-networks.ts';
 import { encodeText } from './reply.ts';

@@ -4,7 +4,7 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import type { NetworkInterfaceInfo } from 'node:os';
 
 import { machineStates, type OwnMachine } from '../roles/identity.ts';
-import { isShoalDevice } from '../../common/pure/data-plane.ts';
+import { isShoalDevice } from '../../common/pure/net/data-plane.ts';
 import { unlessThrown } from '../../common/pure/errors.ts';
 
 type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;

@@ -1,4 +1,4 @@
-import { certificateBackdateMs } from '../../common/pure/certificate-policy.ts';
+import { certificateBackdateMs } from '../../common/pure/cluster/certificate-policy.ts';
 import type { CertificatePolicy } from '../../proto/gen/dispatcher.ts';
 
 /** Longest time between two checks of the certificate against the wall clock, which may jump. */

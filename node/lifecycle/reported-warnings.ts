@@ -1,4 +1,4 @@
-import { boundedWarnings } from '../../common/pure/node-warnings.ts';
+import { boundedWarnings } from '../../common/pure/host/node-warnings.ts';
 
 /** The warnings in a node's description. Every change is a Raft write, so they follow the node's own warnings with a delay. */
 export interface ReportedWarnings {

@@ -7,7 +7,7 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { NodeControl } from '../../proto/ports/node-control.ts';
-import { decodeText } from '../../common/pure/text.ts';
+import { decodeText } from '../../common/pure/text/text.ts';
 
 /** Lifetime of a certificate from the cluster's CA. It is replaced after half of that. */
 const validityMs = 90 * 24 * 3_600_000;

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcDialer } from '../../common/ports/rpc.ts';
 import { isShoalError, type ShoalError } from '../../common/pure/errors.ts';
-import { machineError, machineRefusalOf } from '../../common/pure/machine-verdict.ts';
+import { machineError, machineRefusalOf } from '../../common/pure/cluster/machine-verdict.ts';
 import { newReadyRequest } from '../../proto/gen/dispatcher.ts';
 import { newMachine, type Machine } from '../../proto/gen/objects.ts';
 import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';

@@ -126,7 +126,7 @@ export interface HostFacts {
   /** Ids of the nodes that have stopped answering this node's probes through the tunnel. */
   readonly silentPeers: readonly string[];
   readonly locked: boolean;
-  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
+  /** Only 0.7.0 reads it: see common/pure/cluster/last-release.ts. */
   readonly tracesTraffic: boolean;
   /** Absent when it cannot be read. */
   readonly conntrack: ConntrackFacts | undefined;

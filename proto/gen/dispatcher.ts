@@ -317,7 +317,7 @@ export interface SessionMessage {
    * heartbeat every second.
    */
   readonly suspected: boolean;
-  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
+  /** Only 0.7.0 reads it: see common/pure/cluster/last-release.ts. */
   readonly servesPulse: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -2484,7 +2484,7 @@ export interface Topology {
   readonly tunnelSubnet: string;
   /** The ports, trusted proxies and access log of HTTP routes, with the default ports filled in. */
   readonly routes: RouteSettings | undefined;
-  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
+  /** Only 0.7.0 reads it: see common/pure/cluster/last-release.ts. */
   readonly hostNames: boolean;
   readonly meshStage: MeshStage;
   /** See `MeshState.round`. */
@@ -2494,7 +2494,7 @@ export interface Topology {
   readonly floating: readonly FloatingGroup[];
   /** The stacks that a stack token may deploy, as names or patterns. */
   readonly tokenStacks: readonly string[];
-  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
+  /** Only 0.7.0 reads it: see common/pure/cluster/last-release.ts. */
   readonly storesListeners: boolean;
   /** The stacks whose kept logs the node deletes. */
   readonly logPurges: readonly PurgedStack[];

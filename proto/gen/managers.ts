@@ -1363,7 +1363,7 @@ export function readLogBatch(reader: Reader): LogBatch {
 export interface OrderLogsRequest {
   readonly reader: string;
   readonly orders: readonly NodeLogOrder[];
-  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
+  /** Only 0.7.0 reads it: see common/pure/cluster/last-release.ts. */
   readonly paced: boolean;
   /**
    * Flow control: after a batch of lines, a subscription pauses until `resumed` names it. The reader

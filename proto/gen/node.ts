@@ -482,7 +482,7 @@ export interface PeerReport {
   readonly stoppedAttachments: readonly string[];
   /** True when the receiver should reply with its own report. */
   readonly wantsReply: boolean;
-  /** Only 0.7.0 reads it: see common/pure/last-release.ts. */
+  /** Only 0.7.0 reads it: see common/pure/cluster/last-release.ts. */
   readonly sendsAlarms: boolean;
   /** An alarm: ids of nodes that have stopped or started to answer the sender. The receiver probes them at once. */
   readonly checkNodes: readonly string[];
@@ -1104,7 +1104,7 @@ export interface ProxyHello {
   /** Version of the endpoint snapshot that the proxy serves now. */
   readonly endpointsVersion: number;
   readonly build: string;
-  /** Only 0.7.0 reads these three: see common/pure/last-release.ts. */
+  /** Only 0.7.0 reads these three: see common/pure/cluster/last-release.ts. */
   readonly tellsDrained: boolean;
   readonly hasNamedRoutes: boolean;
   readonly hasOwnNames: boolean;

@@ -1957,7 +1957,7 @@ export interface NodeDescription {
   readonly levelMax: number;
   /** The node's warnings, as human-readable text. */
   readonly warnings: readonly string[];
-  /** What the node's host can do; see common/pure/capabilities.ts. */
+  /** What the node's host can do; see common/pure/cluster/capabilities.ts. */
   readonly capabilities: readonly string[];
   /** IPv4 address at which the node receives VXLAN traffic. */
   readonly dataPathAddress: string;

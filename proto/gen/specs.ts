@@ -4571,7 +4571,7 @@ export function readShare(reader: Reader): Share {
   return value;
 }
 
-/** A command that runs in the container. Its variables are entries of `ContainerSpec.env`: see common/pure/hook-env.ts. */
+/** A command that runs in the container. Its variables are entries of `ContainerSpec.env`: see common/pure/docker/hook-env.ts. */
 export interface Hook {
   /** `post_start` or `pre_stop`. */
   readonly event: string;

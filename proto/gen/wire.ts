@@ -4,11 +4,11 @@
  *
  * This is the only file in this folder that is not generated.
  */
-import { freeBytes } from '../../common/pure/bytes.ts';
+import { freeBytes } from '../../common/pure/text/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { readUtf8 } from '../../common/pure/utf8.ts';
+import { readUtf8 } from '../../common/pure/text/utf8.ts';
 
 /** Nesting depth that the protobuf decoder accepts. */
 export const maxDecodeDepth = 32;

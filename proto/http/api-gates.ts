@@ -1,5 +1,5 @@
 import { FieldTree } from './field-tree.ts';
-import type { JsonValue } from '../../common/pure/json.ts';
+import type { JsonValue } from '../../common/pure/text/json.ts';
 
 interface Gate {
   /**

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, type JsonValue } from '../../common/pure/json.ts';
+import { isJsonObject, type JsonObject, type JsonValue } from '../../common/pure/text/json.ts';
 
 interface Branch<Mark> {
   /** Child branches by lower-case field name; `*` matches every element of an array. */

@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import type { Versioned } from './docker-objects.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { Labels } from './docker-specs.ts';
-import type { JsonRecord } from '../../common/pure/json.ts';
+import type { JsonRecord } from '../../common/pure/text/json.ts';
 
 /**
  * Helpers that imitate Go's `omitempty`: they turn empty values into undefined, so the response

@@ -1,4 +1,4 @@
-import type { JsonRecord } from '../../common/pure/json.ts';
+import type { JsonRecord } from '../../common/pure/text/json.ts';
 import type { ServiceVariables } from './variables.ts';
 import type { CheckpointMode } from './checkpoints.ts';
 

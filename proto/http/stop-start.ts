@@ -1,5 +1,5 @@
 // How services stop and start while keeping their containers.
-import { VerbLabel } from '../../common/pure/labels.ts';
+import { VerbLabel } from '../../common/pure/labels/labels.ts';
 import type { ServiceCondition } from './conditions.ts';
 import type { ServiceSpec } from './docker-specs.ts';
 import type { Sparse } from './sparse.ts';

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../common/pure/errors.ts';
 import { FieldTree } from './field-tree.ts';
-import { isJsonObject, type JsonValue } from '../../common/pure/json.ts';
+import { isJsonObject, type JsonValue } from '../../common/pure/text/json.ts';
 
 interface Unsupported {
   /** The field's path from the root of the body; `*` matches every element of an array. */

@@ -43,7 +43,7 @@ import type { StandbyApi } from './standby-api.ts';
 import type { VolumeMoveApi } from './volume-move-api.ts';
 import type { VolumeArchiveApi } from './volume-archive-api.ts';
 import type { VolumeBackupApi } from './volume-backup-api.ts';
-import type { Schedule } from '../../common/pure/calendar.ts';
+import type { Schedule } from '../../common/pure/time/calendar.ts';
 import type { MoveApi } from './move-api.ts';
 
 export type { Filters, ObjectMeta, RequestContext, RowList } from '../../common/ports/api-call.ts';

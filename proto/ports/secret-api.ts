@@ -1,5 +1,5 @@
 import type { SecretSpec } from '../gen/specs.ts';
-import type { FileKind } from '../../common/pure/file-references.ts';
+import type { FileKind } from '../../common/pure/docker/file-references.ts';
 import type { Filters, ObjectMeta, RequestContext, RowList } from '../../common/ports/api-call.ts';
 
 /** A secret or a config as the API shows it. */

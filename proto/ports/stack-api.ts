@@ -4,7 +4,7 @@ import type { NetworkSpec, Platform, ServiceSpec } from '../gen/specs.ts';
 import type { ProjectUpdates, ReleaseGroup, ReleaseDependency } from '../http/release-request.ts';
 import type { OneOffCreated, OneOffOptions, OneOffStatus } from '../http/one-offs.ts';
 import type * as http from '../http/stacks.ts';
-import type { FileKind } from '../../common/pure/file-references.ts';
+import type { FileKind } from '../../common/pure/docker/file-references.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
 import type { SecretInput } from './secret-api.ts';
 import type { CommandRequest, CommandStart } from '../http/stack-commands.ts';

@@ -1,7 +1,7 @@
 import type { DisksUse } from '../http/disks.ts';
 import type { History, HostsUse } from '../http/history.ts';
 import type { ClusterUsage } from '../http/usage.ts';
-import type { HistoryRange } from '../../common/pure/history-ranges.ts';
+import type { HistoryRange } from '../../common/pure/time/history-ranges.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
 
 /** Names or ids that restrict a measurement. An empty list means all. */

@@ -1,5 +1,5 @@
 import type { NodeConnection } from '../../common/ports/streams.ts';
-import { concatBytes } from '../../common/pure/bytes.ts';
+import { concatBytes } from '../../common/pure/text/bytes.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { FrameReader } from './frames.ts';
 

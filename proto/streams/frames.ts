@@ -1,7 +1,7 @@
 // The wire format of a stream. A frame is a type byte, a 32-bit big-endian number and, for some types, that many bytes.
 import { newStreamClose, decodeStreamClose, encodeStreamClose } from '../gen/streams.ts';
 import type { NodeConnection } from '../../common/ports/streams.ts';
-import { concatBytes } from '../../common/pure/bytes.ts';
+import { concatBytes } from '../../common/pure/text/bytes.ts';
 import { isErrorCode, isShoalError, ShoalError } from '../../common/pure/errors.ts';
 
 /** Size of the request that opens a byte stream. */

@@ -7,7 +7,7 @@ import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { steadyMs } from '../../manager/specs/serving.ts';
+import { steadyMs } from '../../manager/specs/tasks/serving.ts';
 import { outputOf, runCommand } from '../e2e/lib/clients.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';

@@ -4,7 +4,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { findService } from '../../manager/controlapi/services/service.ts';
 import { readServiceSpec } from '../../node/httpapi/shapes/service-spec-reader.ts';
 import { newAssignment } from '../../proto/gen/dispatcher.ts';
-import { JsonFields } from '../../common/pure/json-fields.ts';
+import { JsonFields } from '../../common/pure/text/json-fields.ts';
 import { containerBody } from '../../worker/executor/docker/container-body.ts';
 import { ApiRig } from '../lib/api/api-rig.ts';
 

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 
-import type { JsonObject } from '../../common/pure/json.ts';
+import type { JsonObject } from '../../common/pure/text/json.ts';
 import { ApiRig } from '../lib/api/api-rig.ts';
 import { ApiDefinitions } from '../lib/api/definitions.ts';
 import { smallService } from '../lib/api/session.ts';

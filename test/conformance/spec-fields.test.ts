@@ -5,8 +5,8 @@
 import { describe, expect, test } from 'vitest';
 
 import { newAssignment } from '../../proto/gen/dispatcher.ts';
-import type { JsonObject, JsonValue } from '../../common/pure/json.ts';
-import { JsonFields } from '../../common/pure/json-fields.ts';
+import type { JsonObject, JsonValue } from '../../common/pure/text/json.ts';
+import { JsonFields } from '../../common/pure/text/json-fields.ts';
 import { readServiceSpec } from '../../node/httpapi/shapes/service-spec-reader.ts';
 import { containerBody } from '../../worker/executor/docker/container-body.ts';
 import { ApiDefinitions } from '../lib/api/definitions.ts';
@@ -20,7 +20,7 @@ import {
   valueAt,
   withValue,
 } from '../lib/api/spec-samples.ts';
-import { fileKinds } from '../../common/pure/file-references.ts';
+import { fileKinds } from '../../common/pure/docker/file-references.ts';
 import { newestLevel } from '../../manager/store/levels.ts';
 import { createOp } from '../../manager/store/ops.ts';
 import { newCluster, newClusterLifecycle, newNetwork, newSecret } from '../../proto/gen/objects.ts';

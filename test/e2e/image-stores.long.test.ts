@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
-import { parseByteSize } from '../../common/pure/byte-size.ts';
+import { parseByteSize } from '../../common/pure/text/byte-size.ts';
 import { keeperTag } from '../../common/pure/images/image-reference.ts';
 import { tarFile } from '../../common/run/image-archive/tar.ts';
 import { hasContainerdStore } from '../integration/lib/dockerd.ts';

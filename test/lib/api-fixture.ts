@@ -1,7 +1,7 @@
 import type { Log } from '../../common/ports/log.ts';
 import type { NodeControl } from '../../proto/ports/node-control.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import { decodeUtf8 } from '../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../common/pure/text/utf8.ts';
 import { seededRandom } from '../../common/pure/random.ts';
 import { createApi } from '../../node/httpapi/api.ts';
 import type { EngineHttp, EngineRequest, EngineResponse } from '../../node/httpapi/engine-port.ts';

@@ -1,7 +1,7 @@
 /** Simulates deploys of a site whose health check has an interval of a minute. */
 import { expect, test } from 'vitest';
 
-import { servesTraffic } from '../../manager/specs/serving.ts';
+import { servesTraffic } from '../../manager/specs/tasks/serving.ts';
 import { SimApi } from './compose/api.ts';
 import { runShoal } from './compose/shoal.ts';
 import { calmOptions } from './runner/options.ts';

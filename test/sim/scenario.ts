@@ -18,7 +18,7 @@ import { StackClient } from './clients/stack-client.ts';
 import { Visitor } from './clients/visitor.ts';
 import { VolumeClient } from './volumes/client.ts';
 import type { World } from './world.ts';
-import { servesTraffic } from '../../manager/specs/serving.ts';
+import { servesTraffic } from '../../manager/specs/tasks/serving.ts';
 
 /**
  * How long the cluster may take to converge after the faults are healed, in virtual milliseconds.

@@ -1,7 +1,7 @@
 /** Sets the clocks of a simulated cluster wrong, and right again. */
 import { expect, test } from 'vitest';
 
-import { latestRun } from '../../manager/specs/job.ts';
+import { latestRun } from '../../manager/specs/services/job.ts';
 import { HttpClient } from './clients/http-client.ts';
 import { calmOptions } from './runner/options.ts';
 import { runSeed } from './runner/run-seed.ts';

@@ -1,7 +1,7 @@
 // Generates the JSON Schema with which editors complete and check `x-shoal` in a Compose file.
-import { labelOfKey } from '../../common/pure/label-keys.ts';
-import { labelRule, serviceLabels } from '../../common/pure/labels.ts';
-import { routeNameRule } from '../../common/pure/route-names.ts';
+import { labelOfKey } from '../../common/pure/labels/label-keys.ts';
+import { labelRule, serviceLabels } from '../../common/pure/labels/labels.ts';
+import { routeNameRule } from '../../common/pure/routes/route-names.ts';
 
 export const schemaPath = 'docs/reference/x-shoal.schema.json';
 
@@ -96,7 +96,7 @@ export function extensionSchema(): string {
   };
   const schema = {
     $schema: 'http://json-schema.org/draft-07/schema#',
-    $comment: 'Generated from common/pure/labels.ts by `npm run generate`. Do not edit.',
+    $comment: 'Generated from common/pure/labels/labels.ts by `npm run generate`. Do not edit.',
     title: "Shoal's keys in a Compose file",
     properties: {
       'x-shoal': {

@@ -14,7 +14,7 @@ import { readText } from './repository.ts';
 
 const introduction = `# The keys of x-shoal
 
-<!-- Generated from cli/commands/help/render/key-texts.ts and common/pure/labels.ts by \`vitest run test/tidy/help-pages.test.ts --update\`. -->
+<!-- Generated from cli/commands/help/render/key-texts.ts and common/pure/labels/labels.ts by \`vitest run test/tidy/help-pages.test.ts --update\`. -->
 
 \`x-shoal\` holds the settings for which a Compose file has no key of its own. Docker Compose ignores it, so the same file still works there. It can stand at the top of the file, for the whole project, and in each service:
 

@@ -4,7 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { featureLevel, floorLevel, floorRelease } from '../../common/pure/feature-levels.ts';
+import {
+  featureLevel,
+  floorLevel,
+  floorRelease,
+} from '../../common/pure/cluster/feature-levels.ts';
 import { minLevelOf } from '../../manager/store/min-level.ts';
 import { readContractSources } from '../../proto/generate/contract-files.ts';
 import { parseContract } from '../../proto/generate/parse.ts';

@@ -1,5 +1,5 @@
 import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
-import { equalBytes } from '../../common/pure/bytes.ts';
+import { equalBytes } from '../../common/pure/text/bytes.ts';
 import { isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { limits } from '../../common/pure/limits.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { HostSocket, HostSockets } from '../../common/ports/host-sockets.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { predefinedNetworkIds } from '../../common/pure/network-kinds.ts';
+import { predefinedNetworkIds } from '../../common/pure/net/network-kinds.ts';
 import { orUndefined } from '../../common/run/failures.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';

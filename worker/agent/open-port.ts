@@ -1,7 +1,7 @@
 // Waits until a starting container listens, without a call to the engine or a connection to the program.
 import type { Clock } from '../../common/ports/clock.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
-import type { Listener } from '../../common/pure/listeners.ts';
+import type { Listener } from '../../common/pure/net/listeners.ts';
 import type { ReadinessChecks } from '../../proto/gen/dispatcher.ts';
 import type { TcpPort } from '../../proto/gen/objects.ts';
 import { isServicePort } from '../task/closed-port.ts';

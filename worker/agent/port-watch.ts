@@ -1,13 +1,13 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
-import type { Listener } from '../../common/pure/listeners.ts';
+import type { Listener } from '../../common/pure/net/listeners.ts';
 import { errorOf } from '../../common/run/failures.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { Assignment, EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { PortProtocol } from '../../proto/gen/specs.ts';
 import type { ContainerView } from '../executor/contract.ts';
 import { listenersText } from '../task/closed-port.ts';
-import { listedPorts } from '../../common/pure/service-routes.ts';
+import { listedPorts } from '../../common/pure/routes/service-routes.ts';
 
 const roundMs = 5000;
 /** A node with over 50 such tasks takes longer for a round. */

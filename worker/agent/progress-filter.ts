@@ -1,5 +1,5 @@
 import { backoffMs } from '../../common/pure/backoff.ts';
-import { ProgressMarks, workOf } from '../../common/pure/progress-text.ts';
+import { ProgressMarks, workOf } from '../../common/pure/text/progress-text.ts';
 
 const reportBackoff = { firstMs: 1000, maxMs: 30_000 };
 

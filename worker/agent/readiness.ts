@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import { backoffMs } from '../../common/pure/backoff.ts';
-import type { Listener } from '../../common/pure/listeners.ts';
+import type { Listener } from '../../common/pure/net/listeners.ts';
 import type { Assignment, ReadinessChecks } from '../../proto/gen/dispatcher.ts';
 import {
   newTaskReadiness,
@@ -13,7 +13,7 @@ import {
 import type { ContainerView, Executor } from '../executor/contract.ts';
 import { closedPortText, isServicePort, listensElsewhere } from '../task/closed-port.ts';
 import type { RouteProbe } from '../../proto/gen/routes.ts';
-import { routeTitle } from '../../common/pure/service-routes.ts';
+import { routeTitle } from '../../common/pure/routes/service-routes.ts';
 import { orUndefined } from '../../common/run/failures.ts';
 
 /** How long a program may listen only on other ports, or take to install that of its health check. */

@@ -7,7 +7,7 @@ import {
   policyDelayMs,
   restartDelayText,
   suspendedError,
-} from '../../common/pure/restart-rules.ts';
+} from '../../common/pure/docker/restart-rules.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import {
   EarlyCheck,

@@ -1,5 +1,5 @@
 // Finds the containers on this node whose namespaces or volumes a task shares.
-import { isTargetOf } from '../../common/pure/share-targets.ts';
+import { isTargetOf } from '../../common/pure/docker/share-targets.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
 import type { Share } from '../../proto/gen/specs.ts';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { interruptedCode, suspendedError } from '../../common/pure/restart-rules.ts';
+import { interruptedCode, suspendedError } from '../../common/pure/docker/restart-rules.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { orUndefined } from '../../common/run/failures.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';

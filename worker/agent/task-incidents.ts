@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { withoutTaskPrefix } from '../../common/pure/older-texts.ts';
-import { interruptedCode } from '../../common/pure/restart-rules.ts';
+import { withoutTaskPrefix } from '../../common/pure/cluster/older-texts.ts';
+import { interruptedCode } from '../../common/pure/docker/restart-rules.ts';
 import { newTaskIncident, type TaskIncident } from '../../proto/gen/dispatcher.ts';
 import { IncidentKind, RestartPhase, TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView } from '../executor/contract.ts';

@@ -1,7 +1,7 @@
 // A status leaves the process with its code, output, notice and readiness beside it, in a report or in the journal. A journal that
 // a release before 0.4.0 has stored lacks those fields.
-import { reportedMessage } from '../../common/pure/health-note.ts';
-import { isStoppingUnhealthy, splitStatusMessage } from '../../common/pure/older-texts.ts';
+import { reportedMessage } from '../../common/pure/docker/health-note.ts';
+import { isStoppingUnhealthy, splitStatusMessage } from '../../common/pure/cluster/older-texts.ts';
 import {
   newStatusTexts,
   newTaskReport,

@@ -1,7 +1,7 @@
 import type { Log } from '../../common/ports/log.ts';
 import type { TaskFile, TaskFiles } from '../../common/ports/task-files.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { fileReferences } from '../../common/pure/file-references.ts';
+import { fileReferences } from '../../common/pure/docker/file-references.ts';
 import type { RemappedRoot } from '../../common/pure/volumes/id-mapping.ts';
 import { expandFiles, type SourceFile } from '../../common/pure/template/file-templates.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';

@@ -1,5 +1,5 @@
 import type { ContainerSummary } from '../../common/ports/engine-api.ts';
-import { taskLabels } from '../../common/pure/task-labels.ts';
+import { taskLabels } from '../../common/pure/docker/task-labels.ts';
 import type { NodeAttachment } from '../../proto/gen/attachments.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { ContainerSummary, EngineApi, EngineEvent } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { equalBytes } from '../../common/pure/bytes.ts';
+import { equalBytes } from '../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';

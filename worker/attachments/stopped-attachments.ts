@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { ContainerSummary, EngineApi, EngineEvent } from '../../common/ports/engine-api.ts';
-import { taskLabels } from '../../common/pure/task-labels.ts';
+import { taskLabels } from '../../common/pure/docker/task-labels.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { orUndefined } from '../../common/run/failures.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';

@@ -1,8 +1,8 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { concatBytes } from '../../common/pure/bytes.ts';
+import { concatBytes } from '../../common/pure/text/bytes.ts';
 import { refused } from '../../common/pure/errors.ts';
-import { taskLabels } from '../../common/pure/task-labels.ts';
-import { decodeUtf8 } from '../../common/pure/utf8.ts';
+import { taskLabels } from '../../common/pure/docker/task-labels.ts';
+import { decodeUtf8 } from '../../common/pure/text/utf8.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { newBackupResult, type BackupResult, type LoadDumpJob } from '../../proto/gen/backups.ts';
 import type { LocalCopies } from '../volumes/local-copies.ts';

@@ -1,5 +1,5 @@
 // Which snapshots a retention removes. restic's own rules cannot tell manual snapshots from scheduled ones, and trust every clock.
-import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import type { KeepPolicy } from '../../proto/gen/backups.ts';
 import type { StoredSnapshot } from './port.ts';
 import { elapsedOf, isManual } from './snapshot-tags.ts';

@@ -1,5 +1,5 @@
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
-import { humanBytes } from '../../common/pure/byte-size.ts';
+import { humanBytes } from '../../common/pure/text/byte-size.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import {
   BackupPass,

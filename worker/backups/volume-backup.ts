@@ -1,5 +1,5 @@
 import { refused, ShoalError } from '../../common/pure/errors.ts';
-import { taskLabels } from '../../common/pure/task-labels.ts';
+import { taskLabels } from '../../common/pure/docker/task-labels.ts';
 import {
   BackupPass,
   newBackupResult,

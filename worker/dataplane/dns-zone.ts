@@ -1,5 +1,5 @@
-import { parseCidr, parseIpv4, subnetContains, type Ipv4Cidr } from '../../common/pure/ipv4.ts';
-import { isEncrypted } from '../../common/pure/network-kinds.ts';
+import { parseCidr, parseIpv4, subnetContains, type Ipv4Cidr } from '../../common/pure/net/ipv4.ts';
+import { isEncrypted } from '../../common/pure/net/network-kinds.ts';
 import { isInScope, type StackScope } from '../../common/pure/access/stack-scope.ts';
 import type {
   EndpointSet,

@@ -1,5 +1,5 @@
 // The names that a stack's containers resolve only within their stack: those of its services in the Compose file.
-import { nameChecksum } from '../../common/pure/name-checksum.ts';
+import { nameChecksum } from '../../common/pure/text/name-checksum.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { RecordIndex } from './record-index.ts';
 

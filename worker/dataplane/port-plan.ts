@@ -6,7 +6,7 @@ import {
   portProtocolName,
   PublishMode,
 } from '../../proto/gen/specs.ts';
-import { compareText } from '../../common/pure/text.ts';
+import { compareText } from '../../common/pure/text/text.ts';
 
 /** A backend (task address and port) that the proxy can forward a connection to. */
 export interface Target {

@@ -1,5 +1,5 @@
 // The PROXY protocol, versions 1 and 2: https://www.haproxy.org/download/2.6/doc/proxy-protocol.txt
-import { isIpAddress, wordsOf } from '../../common/pure/address-ranges.ts';
+import { isIpAddress, wordsOf } from '../../common/pure/net/address-ranges.ts';
 
 interface TcpEnd {
   /** An IP address. An IPv4-mapped one is given as IPv4. */

@@ -1,4 +1,4 @@
-import { defaultDataPathPort, dnsPort, wireGuardPort } from '../../common/pure/data-plane.ts';
+import { defaultDataPathPort, dnsPort, wireGuardPort } from '../../common/pure/net/data-plane.ts';
 import type { Endpoint, EndpointSet, Topology } from '../../proto/gen/dispatcher.ts';
 import { newPortFailure, type PortFailure, type ProxyHttp } from '../../proto/gen/node.ts';
 import { portProtocolName, type PortConfig, type RouteSettings } from '../../proto/gen/specs.ts';

@@ -1,5 +1,5 @@
 import { invalid } from '../../common/pure/errors.ts';
-import { parseIpv4 } from '../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../common/pure/net/ipv4.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';

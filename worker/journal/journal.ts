@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 
-import { concatBytes } from '../../common/pure/bytes.ts';
+import { concatBytes } from '../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { Disk, DiskFile } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';

@@ -1,4 +1,4 @@
-import { fileReferences } from '../../common/pure/file-references.ts';
+import { fileReferences } from '../../common/pure/docker/file-references.ts';
 import type { JournalRecord } from '../../proto/gen/node.ts';
 
 /**

@@ -1,8 +1,8 @@
 import type { ContainerLogLine } from '../../common/ports/engine-api.ts';
-import { freeBytes } from '../../common/pure/bytes.ts';
+import { freeBytes } from '../../common/pure/text/bytes.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { parseRfc3339, formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { parseRfc3339, formatRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { Semaphore } from '../../common/run/semaphore.ts';
 import { encodeKeptLog, newKeptLogList } from '../../proto/gen/logs.ts';
 import type { KeptLog, KeptLogList, ListKeptLogsRequest, LogRead } from '../../proto/gen/logs.ts';

@@ -3,8 +3,8 @@ import type {
   ContainerLogLine,
   EngineApi,
 } from '../../common/ports/engine-api.ts';
-import { parseByteSize } from '../../common/pure/byte-size.ts';
-import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { parseByteSize } from '../../common/pure/text/byte-size.ts';
+import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import type { LogRead } from '../../proto/gen/logs.ts';
 
 /** What `json-file` stores beside a line's text. */

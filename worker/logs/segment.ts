@@ -1,7 +1,7 @@
 // A segment is one file of a kept log: a skippable zstd frame with its `LogSegment`, then its compressed text. `zstdcat` can read it.
 // The text has a row for each line: `TIME STREAM DETAILS TEXT`. STREAM is `o` or `e`, in upper case if the line had no line feed.
 import type { ContainerLogLine } from '../../common/ports/engine-api.ts';
-import { concatBytes } from '../../common/pure/bytes.ts';
+import { concatBytes } from '../../common/pure/text/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import {
   decodeLogSegment,

@@ -8,7 +8,7 @@ import type { Log } from '../../common/ports/log.ts';
 import { backoffMs } from '../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
 import { isPastEnd, passesFilter } from '../../proto/streams/log-filter.ts';
 import { LogSource, newLogLine } from '../../proto/gen/logs.ts';

@@ -1,12 +1,12 @@
 // How a cluster network is represented on the node's engine.
 import type { NetworkCreateBody, NetworkDetails } from '../../common/ports/engine-api.ts';
-import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plane.ts';
+import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/net/data-plane.ts';
 import {
   encryptedOption,
   isEncrypted,
   mtuOption,
   networkIdLabel,
-} from '../../common/pure/network-kinds.ts';
+} from '../../common/pure/net/network-kinds.ts';
 import { newNodeNetwork, type NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import {
   localBridgeName,

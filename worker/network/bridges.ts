@@ -1,9 +1,9 @@
 import type { ContainerSummary, EngineApi, NetworkDetails } from '../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { networkIdLabel } from '../../common/pure/network-kinds.ts';
-import { parseCidr, subnetsOverlap } from '../../common/pure/ipv4.ts';
+import { networkIdLabel } from '../../common/pure/net/network-kinds.ts';
+import { parseCidr, subnetsOverlap } from '../../common/pure/net/ipv4.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
-import { taskLabels } from '../../common/pure/task-labels.ts';
+import { taskLabels } from '../../common/pure/docker/task-labels.ts';
 import { unlessCode } from '../../common/run/failures.ts';
 import {
   engineName,

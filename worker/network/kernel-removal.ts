@@ -1,4 +1,4 @@
-import { tunnelDevice } from '../../common/pure/data-plane.ts';
+import { tunnelDevice } from '../../common/pure/net/data-plane.ts';
 import { diffEntries } from '../dataplane/kernel/entries.ts';
 import { ownerAlias, routeLines } from '../dataplane/kernel/ip-script.ts';
 import { nftTable } from '../dataplane/kernel/nft-table.ts';

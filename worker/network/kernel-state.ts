@@ -1,6 +1,10 @@
-import { isShoalDevice, routedBridgePrefix, tunnelDevice } from '../../common/pure/data-plane.ts';
+import {
+  isShoalDevice,
+  routedBridgePrefix,
+  tunnelDevice,
+} from '../../common/pure/net/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { routeTablePath } from '../../common/pure/host-networks.ts';
+import { routeTablePath } from '../../common/pure/net/host-networks.ts';
 import type { EndpointSet, NodeNetwork, Topology, Assignment } from '../../proto/gen/dispatcher.ts';
 import {
   nodeEntries,

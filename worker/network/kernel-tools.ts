@@ -1,5 +1,5 @@
 import type { Command, Commands, Program } from '../../common/ports/commands.ts';
-import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plane.ts';
+import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/net/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { engineTable } from '../dataplane/kernel/engine-table.ts';
 import type { Entry } from '../dataplane/kernel/entries.ts';

@@ -1,7 +1,7 @@
 import type { Commands } from '../../common/ports/commands.ts';
-import { tunnelDevice } from '../../common/pure/data-plane.ts';
+import { tunnelDevice } from '../../common/pure/net/data-plane.ts';
 import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
-import { oldPackages, readVersions } from '../../common/pure/host-programs.ts';
+import { oldPackages, readVersions } from '../../common/pure/host/host-programs.ts';
 import { emptyTableLines, nftLines } from '../dataplane/kernel/nft-script.ts';
 import { samplePickers } from '../dataplane/kernel/nft-table.ts';
 import { commandError, KernelTools } from './kernel-tools.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
-import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plane.ts';
+import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/net/data-plane.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';

@@ -1,4 +1,4 @@
-import { shadowedBy } from '../../common/pure/host-networks.ts';
+import { shadowedBy } from '../../common/pure/net/host-networks.ts';
 import type { SubnetCollision } from '../../proto/gen/diagnosis.ts';
 import type { ManagerAddress, NodeNetwork, Topology } from '../../proto/gen/dispatcher.ts';
 import type { HostNetwork } from '../../proto/gen/objects.ts';

@@ -9,7 +9,7 @@ import {
   subnetContains,
   subnetSize,
   type Ipv4Cidr,
-} from '../../common/pure/ipv4.ts';
+} from '../../common/pure/net/ipv4.ts';
 import {
   newEndpointSet,
   newNetworkMember,

@@ -10,7 +10,7 @@ import { turn } from '../dataplane/liveness/probe-schedule.ts';
 import { isSameDead, reportCyclePeriods, ReportTable } from '../dataplane/liveness/report-table.ts';
 import { noneDead, type DeadContainers } from '../dataplane/liveness/exclusions.ts';
 import type { PeerSockets, ReportSocket } from './port.ts';
-import { forLastRelease } from '../../common/pure/last-release.ts';
+import { forLastRelease } from '../../common/pure/cluster/last-release.ts';
 
 /** A new report is sent again after each of these waits, in case it was lost. Milliseconds. */
 const repeatsMs = [100, 400, 1500] as const;

@@ -33,7 +33,7 @@ import { encodeCertificates, encodeEndpoints, isSupported, ProxySession } from '
 import { ProxyWatchdog, type ProxyKiller } from './watchdog.ts';
 import { maxProxyRequests } from './limits.ts';
 import { deadlines } from '../deadlines.ts';
-import { restrictsAccess } from '../../common/pure/service-routes.ts';
+import { restrictsAccess } from '../../common/pure/routes/service-routes.ts';
 
 const dialRetryMs = 25;
 const reconnectBackoff = { firstMs: 100, maxMs: 10_000 };

@@ -26,7 +26,7 @@ import type { NameTable } from './name-table.ts';
 import type { Proxy } from './proxy.ts';
 import type { EndpointsFile } from './endpoints-file.ts';
 import { maxProxyDrains } from './limits.ts';
-import { forLastRelease } from '../../common/pure/last-release.ts';
+import { forLastRelease } from '../../common/pure/cluster/last-release.ts';
 
 export interface ControlDependencies {
   readonly proxy: Proxy;

@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { concatBytes } from '../../common/pure/bytes.ts';
+import { concatBytes } from '../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { errorOf } from '../../common/run/failures.ts';
 import { replaceFile } from '../../common/run/replace-file.ts';

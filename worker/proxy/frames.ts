@@ -1,4 +1,4 @@
-import { concatBytes } from '../../common/pure/bytes.ts';
+import { concatBytes } from '../../common/pure/text/bytes.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 
 /** Size of one frame between the daemon and the proxy process. */

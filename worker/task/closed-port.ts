@@ -1,4 +1,4 @@
-import type { Listener } from '../../common/pure/listeners.ts';
+import type { Listener } from '../../common/pure/net/listeners.ts';
 
 const portsNamed = 10;
 const sshPort = 22;

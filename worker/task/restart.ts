@@ -8,7 +8,7 @@ import {
   policyDelayMs,
   stableMs,
   windowStartMs,
-} from '../../common/pure/restart-rules.ts';
+} from '../../common/pure/docker/restart-rules.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import {
   newTaskRestart,

@@ -4,7 +4,7 @@ import type { ImageStore } from '../../common/ports/image-store.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
 import { invalid, isShoalError } from '../../common/pure/errors.ts';
-import { historyRanges, isHistoryRange } from '../../common/pure/history-ranges.ts';
+import { historyRanges, isHistoryRange } from '../../common/pure/time/history-ranges.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { awaitWithin, withDeadline } from '../../common/run/deadline.ts';

@@ -1,4 +1,4 @@
-import { type HistoryRange, historyRanges } from '../../common/pure/history-ranges.ts';
+import { type HistoryRange, historyRanges } from '../../common/pure/time/history-ranges.ts';
 import { limits } from '../../common/pure/limits.ts';
 
 /** The three sums that a series keeps for each step. */

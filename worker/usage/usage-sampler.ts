@@ -3,7 +3,7 @@ import type { ContainerStats, ContainerSummary, EngineApi } from '../../common/p
 import type { ServerCall } from '../../common/ports/rpc.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { taskLabels } from '../../common/pure/task-labels.ts';
+import { taskLabels } from '../../common/pure/docker/task-labels.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { orUndefined } from '../../common/run/failures.ts';
 import { RecentResults } from '../../common/run/recent-results.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { HostVolume, VolumeContents, VolumeHost } from '../../proto/ports/volume-host.ts';
-import { equalBytes } from '../../common/pure/bytes.ts';
+import { equalBytes } from '../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';

@@ -2,7 +2,7 @@ import type { VolumeUser } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
 import { attempt, isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { taskLabels } from '../../common/pure/task-labels.ts';
+import { taskLabels } from '../../common/pure/docker/task-labels.ts';
 import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
 import type { AssignedVolume, Assignment } from '../../proto/gen/dispatcher.ts';

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, lastingRefusal, ShoalError } from '../../common/pure/errors.ts';
 import { holdsNoData } from '../../common/pure/volumes/system-paths.ts';
-import { utf8Length } from '../../common/pure/utf8.ts';
+import { utf8Length } from '../../common/pure/text/utf8.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';

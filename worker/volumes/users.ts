@@ -1,5 +1,5 @@
 import type { VolumeUser } from '../../common/ports/engine-api.ts';
-import { isKeptName, taskLabels } from '../../common/pure/task-labels.ts';
+import { isKeptName, taskLabels } from '../../common/pure/docker/task-labels.ts';
 
 export function isHostPath(name: string): boolean {
   return name.startsWith('/');

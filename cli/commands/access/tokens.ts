@@ -1,6 +1,6 @@
 import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type * as http from '../../../proto/http/tokens.ts';
 import { renderList } from '../../render/format.ts';
 import { printable } from '../../render/text.ts';

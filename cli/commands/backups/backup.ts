@@ -1,4 +1,4 @@
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { printable } from '../../render/text.ts';
 import { decryptBackup, newEncrypter } from './age.ts';

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, type Command } from 'commander';
 
-import { defaultListenAddress } from '../../../common/pure/node-address.ts';
+import { defaultListenAddress } from '../../../common/pure/net/node-address.ts';
 import { s3KeysHelp } from '../../../common/pure/backups/s3-keys.ts';
 import type { BackupFlags, RestoreFlags } from './backup.ts';
 import { onOwnNode } from '../context.ts';

@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import type { BackupStatus } from '../../../proto/http/volume-backups.ts';
 import { renderBackupCheck } from './render/backup-checks.ts';
 import { printable } from '../../render/text.ts';
@@ -11,7 +11,7 @@ import { getVolume } from '../volumes/volumes.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import { renderList } from '../../render/format.ts';
 import type { ExportQuery } from '../../../proto/http/volume-archives.ts';
-import { withBytes } from '../../../common/pure/progress-text.ts';
+import { withBytes } from '../../../common/pure/text/progress-text.ts';
 import { printEveryMs } from '../live-lines.ts';
 
 interface SnapshotRef {

@@ -1,4 +1,4 @@
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { RestoreResponse } from '../../../proto/http/volume-backups.ts';
 import type { UndoResponse } from '../../../proto/http/volume-restores.ts';
 import type { ClusterVolume, ReplacedContentInfo } from '../../../proto/http/volumes.ts';

@@ -1,7 +1,7 @@
 /** Chooses the address of each new host from the results of the address test, or says which paths are missing. */
-import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
-import { formatIpv4 } from '../../../common/pure/ipv4.ts';
-import { defaultManagerPort } from '../../../common/pure/node-address.ts';
+import { defaultDataPathPort } from '../../../common/pure/net/data-plane.ts';
+import { formatIpv4 } from '../../../common/pure/net/ipv4.ts';
+import { defaultManagerPort } from '../../../common/pure/net/node-address.ts';
 import type { AddressTest } from './address-test.ts';
 import { addressList, isPrivate, sharedAddresses } from './addresses.ts';
 import { isMember, memberOf } from './host-checks.ts';

@@ -1,5 +1,5 @@
 /** Finds out at which addresses the hosts of `cluster up` reach each other. */
-import { parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
+import { parseIpv4, subnetContains } from '../../../common/pure/net/ipv4.ts';
 import { lastLine, type Ssh } from '../ssh-port.ts';
 import type { PortPair } from './firewall.ts';
 import { isMember, memberOf } from './host-checks.ts';

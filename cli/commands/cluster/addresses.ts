@@ -1,4 +1,9 @@
-import { formatCidr, type Ipv4Cidr, parseCidr, subnetContains } from '../../../common/pure/ipv4.ts';
+import {
+  formatCidr,
+  type Ipv4Cidr,
+  parseCidr,
+  subnetContains,
+} from '../../../common/pure/net/ipv4.ts';
 import type { HostAddress } from './host-facts.ts';
 
 /** The blocks of RFC 1918, then the shared one of RFC 6598, which VPNs such as Tailscale use. */

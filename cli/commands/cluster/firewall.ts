@@ -1,7 +1,7 @@
 /** The rules that admit the other nodes to the cluster's ports in an active ufw or firewalld. */
-import { formatIpv4, parseCidr, parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
+import { formatIpv4, parseCidr, parseIpv4, subnetContains } from '../../../common/pure/net/ipv4.ts';
 import { shellWord } from '../ssh-port.ts';
-import { defaultApiPort } from '../../../common/pure/node-address.ts';
+import { defaultApiPort } from '../../../common/pure/net/node-address.ts';
 
 interface Zone {
   readonly name: string;

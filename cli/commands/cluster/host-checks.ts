@@ -1,6 +1,6 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { oldPackages } from '../../../common/pure/host-programs.ts';
-import { snapEngine } from '../../../common/pure/snap-engine.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
+import { oldPackages } from '../../../common/pure/host/host-programs.ts';
+import { snapEngine } from '../../../common/pure/docker/snap-engine.ts';
 import { printable } from '../../render/text.ts';
 import type { Member } from './membership.ts';
 import type { ShoalPackages } from './ports.ts';

@@ -1,5 +1,9 @@
-import { hostPackages, readVersions, versionsScript } from '../../../common/pure/host-programs.ts';
-import { type Ipv4Cidr, parseCidr } from '../../../common/pure/ipv4.ts';
+import {
+  hostPackages,
+  readVersions,
+  versionsScript,
+} from '../../../common/pure/host/host-programs.ts';
+import { type Ipv4Cidr, parseCidr } from '../../../common/pure/net/ipv4.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
 import { lastLine, type Ssh } from '../ssh-port.ts';

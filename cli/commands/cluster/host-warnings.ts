@@ -1,7 +1,7 @@
 /** What `cluster up` finds wrong with a host that it can still use, and does not repair. */
-import { oldPackages } from '../../../common/pure/host-programs.ts';
-import { isDeniedByDefault, keepRuleAdvice } from '../../../common/pure/input-rules.ts';
-import { formatIpv4 } from '../../../common/pure/ipv4.ts';
+import { oldPackages } from '../../../common/pure/host/host-programs.ts';
+import { isDeniedByDefault, keepRuleAdvice } from '../../../common/pure/net/input-rules.ts';
+import { formatIpv4 } from '../../../common/pure/net/ipv4.ts';
 import type { Opening } from './firewall.ts';
 import type { HostFacts } from './host-facts.ts';
 

@@ -1,5 +1,5 @@
 /** The lease by which runs of `cluster upgrade`, `reboot` and `rm` exclude each other. It is a config, because every release can create and update one atomically. */
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { textAt } from '../../render/json-fields.ts';
@@ -15,7 +15,7 @@ import {
 } from '../resources.ts';
 import { orFailure } from './node-hosts.ts';
 import type { OwnRun } from './ports.ts';
-import { clusterLockMs, clusterLockName } from '../../../common/pure/cluster-lock.ts';
+import { clusterLockMs, clusterLockName } from '../../../common/pure/cluster/cluster-lock.ts';
 
 const renewMs = 30_000;
 const releaseMs = 10_000;

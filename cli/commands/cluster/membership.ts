@@ -1,11 +1,11 @@
-import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { defaultDataPathPort } from '../../../common/pure/net/data-plane.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import type { Node } from '../../../proto/http/docker-objects.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { type NodeView, readNode } from '../../render/views.ts';
 import type { DaemonApi } from '../context.ts';
 import { getDocker } from '../resources.ts';
-import { apiLabel } from '../../../common/pure/labels.ts';
+import { apiLabel } from '../../../common/pure/labels/labels.ts';
 
 export interface Member extends NodeView {
   /** Undefined unless the node uses IPv4. */

@@ -1,5 +1,5 @@
 /** Sends test packets from a host, and lists those that other hosts send to it meanwhile. It needs no Shoal there, and changes nothing. */
-import { formatIpv4, parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { formatIpv4, parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import { type RemoteScript, shellWord } from '../ssh-port.ts';
 import type { PortPair } from './firewall.ts';
 

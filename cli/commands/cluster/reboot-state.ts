@@ -1,5 +1,5 @@
 /** The progress of `cluster reboot`, which is stored in node labels so that any machine can continue an interrupted run. */
-import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels.ts';
+import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels/labels.ts';
 import type { CommandContext } from '../context.ts';
 import { changeNode } from '../node/update.ts';
 import type { RollNode } from './roll-nodes.ts';

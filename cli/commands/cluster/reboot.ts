@@ -1,4 +1,4 @@
-import { decodeText } from '../../../common/pure/text.ts';
+import { decodeText } from '../../../common/pure/text/text.ts';
 import { counted } from '../node/render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';

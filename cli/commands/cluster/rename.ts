@@ -1,4 +1,4 @@
-import { checkClusterName } from '../../../common/pure/cluster-name.ts';
+import { checkClusterName } from '../../../common/pure/cluster/cluster-name.ts';
 import { printable } from '../../render/text.ts';
 import { askIdentity, clusterText } from '../cluster-name.ts';
 import { type CommandContext, decoded } from '../context.ts';

@@ -2,7 +2,7 @@
 import { printable } from '../../render/text.ts';
 import type { ClusterSettings } from './ports.ts';
 import { type ContextPlan, type HostPlan, refuseAny } from './up-plan.ts';
-import { isClusterName } from '../../../common/pure/cluster-name.ts';
+import { isClusterName } from '../../../common/pure/cluster/cluster-name.ts';
 
 interface Wanted {
   /** The value of `--context`. */

@@ -1,5 +1,5 @@
 /** What `cluster rm` finds out over ssh: how to reach the machine, and which firewall rules concern it. */
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import { CliError } from '../context.ts';
 import { reasonOf } from '../outage.ts';
 import { isPrivate } from './addresses.ts';

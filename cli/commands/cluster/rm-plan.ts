@@ -1,5 +1,5 @@
 /** The refusals, steps and warnings of `cluster rm`. */
-import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels.ts';
+import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels/labels.ts';
 import type { FloatingAddressInfo } from '../../../proto/http/addresses.ts';
 import type { LeavingVolume, NodeRemoval } from '../../../proto/http/node-removal.ts';
 import { printable } from '../../render/text.ts';

@@ -1,5 +1,5 @@
 /** The packages that only some features need. Hosts get them in advance, because the commands that turn those features on have no ssh. */
-import { hostPackage } from '../../../common/pure/host-programs.ts';
+import { hostPackage } from '../../../common/pure/host/host-programs.ts';
 
 /** A host without modules, such as a container, cannot have DRBD. */
 const noModules = '[ ! -d "/lib/modules/$(uname -r)" ]';

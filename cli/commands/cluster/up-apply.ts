@@ -1,6 +1,6 @@
 /** The third phase of `cluster up`: carries out the plan. A later run finds out from the hosts what is left to do. */
-import { rotateLogsLabel, apiLabel } from '../../../common/pure/labels.ts';
-import { defaultListenAddress, defaultApiPort } from '../../../common/pure/node-address.ts';
+import { rotateLogsLabel, apiLabel } from '../../../common/pure/labels/labels.ts';
+import { defaultListenAddress, defaultApiPort } from '../../../common/pure/net/node-address.ts';
 import { printable } from '../../render/text.ts';
 import type { InfoView } from '../../render/views.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';

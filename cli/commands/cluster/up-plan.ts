@@ -1,8 +1,8 @@
 /** The second phase of `cluster up`: decides what to do on each host. */
 import type { Clock } from '../../../common/ports/clock.ts';
-import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
-import { formatIpv4, parseIpv4 } from '../../../common/pure/ipv4.ts';
-import { defaultManagerPort, defaultApiPort } from '../../../common/pure/node-address.ts';
+import { defaultDataPathPort } from '../../../common/pure/net/data-plane.ts';
+import { formatIpv4, parseIpv4 } from '../../../common/pure/net/ipv4.ts';
+import { defaultManagerPort, defaultApiPort } from '../../../common/pure/net/node-address.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';

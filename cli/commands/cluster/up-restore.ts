@@ -1,5 +1,5 @@
 /** `cluster up --restore`: the first host restores the cluster from its backup location, and the others join it. */
-import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
+import { defaultDataPathPort } from '../../../common/pure/net/data-plane.ts';
 import { printable } from '../../render/text.ts';
 import {
   confirmRestore,

@@ -24,7 +24,7 @@ import {
 import { restoreOnHosts } from './up-restore.ts';
 import { parseWishes, type Wishes, type WishFlags } from './wishes.ts';
 import { isFailedJoin } from './host-checks.ts';
-import { checkClusterName, isClusterName } from '../../../common/pure/cluster-name.ts';
+import { checkClusterName, isClusterName } from '../../../common/pure/cluster/cluster-name.ts';
 import { askIdentity } from '../cluster-name.ts';
 
 export interface UpFlags extends Omit<LocationFlags, 'nodes' | 'advertiseAddr'>, WishFlags {

@@ -2,7 +2,7 @@
  * The longer heartbeat period during `cluster upgrade`. A slow machine's daemon can be away for more than the default 30 s, and its tasks
  * would move.
  */
-import { formerHeartbeatLabel } from '../../../common/pure/cluster-lock.ts';
+import { formerHeartbeatLabel } from '../../../common/pure/cluster/cluster-lock.ts';
 import type { CommandContext } from '../context.ts';
 import { reasonOf } from '../outage.ts';
 import { editsMax, getDocker, isOutOfSequence } from '../resources.ts';

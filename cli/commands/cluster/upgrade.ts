@@ -1,4 +1,4 @@
-import { belowFloor, floorRelease } from '../../../common/pure/feature-levels.ts';
+import { belowFloor, floorRelease } from '../../../common/pure/cluster/feature-levels.ts';
 import { counted } from '../node/render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';

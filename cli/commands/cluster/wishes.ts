@@ -1,4 +1,4 @@
-import { type Ipv4Cidr, parseCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { type Ipv4Cidr, parseCidr, parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import { printable } from '../../render/text.ts';
 import { usageError } from '../context.ts';
 import { parseCount } from '../service/spec/quantities.ts';

@@ -1,5 +1,5 @@
 /** `compose down`. */
-import { HookLabel } from '../../../common/pure/labels.ts';
+import { HookLabel } from '../../../common/pure/labels/labels.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Stack } from '../../../proto/http/stacks.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';

@@ -1,5 +1,5 @@
 /** `compose build` and `pull`. */
-import { VerbLabel } from '../../../common/pure/labels.ts';
+import { VerbLabel } from '../../../common/pure/labels/labels.ts';
 import { withDependencies } from '../../../proto/http/stop-start.ts';
 import { readRecipes, withBases } from '../../compose/build/recipes.ts';
 import { printable } from '../../render/text.ts';

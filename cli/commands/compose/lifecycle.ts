@@ -1,5 +1,5 @@
 /** `compose stop`, `start` and `restart`. */
-import { filesLabel, CronLabel } from '../../../common/pure/labels.ts';
+import { filesLabel, CronLabel } from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { inWaves, startSeconds, withDependencies } from '../../../proto/http/stop-start.ts';

@@ -1,5 +1,5 @@
 import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import type { Stack } from '../../../proto/http/stacks.ts';
 import type { CommandContext } from '../context.ts';

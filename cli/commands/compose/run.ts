@@ -1,7 +1,7 @@
 // `shoal compose run`: starts the missing dependencies, and creates the one-off.
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
-import { disposableLabel } from '../../../common/pure/labels.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { disposableLabel } from '../../../common/pure/labels/labels.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { OneOffCreated } from '../../../proto/http/one-offs.ts';
 import type { Stack } from '../../../proto/http/stacks.ts';
 import { withDependencies } from '../../../proto/http/stop-start.ts';

@@ -1,5 +1,5 @@
 // The services of a stack that run in the network of another.
-import { ShareLabel } from '../../../common/pure/labels.ts';
+import { ShareLabel } from '../../../common/pure/labels/labels.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { hasStopMark, withDependencies } from '../../../proto/http/stop-start.ts';
 import type { CommandContext } from '../context.ts';

@@ -1,4 +1,4 @@
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { renderExplanation } from './render/explanation.ts';
 import { renderTimeline } from './render/timeline.ts';
 import { CliError, type CommandContext } from '../context.ts';

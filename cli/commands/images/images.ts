@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import { isPlainTable, renderList } from '../../render/format.ts';
 import { shortId } from '../../render/text.ts';

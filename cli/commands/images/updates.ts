@@ -1,5 +1,5 @@
 // `shoal outdated` and `shoal stack update`.
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { ServiceImage, UpdateRequest } from '../../../proto/http/updates.ts';
 import { humanAgo } from '../../render/age.ts';
 import { renderList } from '../../render/format.ts';

@@ -1,5 +1,5 @@
 // Undoes an import. Every step can be repeated, so an interrupted run continues from the start.
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { Node, Service } from '../../../proto/http/docker-objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { printable } from '../../render/text.ts';

@@ -1,5 +1,5 @@
 // The networks, secrets, configs and node labels that an import creates.
-import { parseCidr, subnetsOverlap } from '../../../common/pure/ipv4.ts';
+import { parseCidr, subnetsOverlap } from '../../../common/pure/net/ipv4.ts';
 import type { DataObject, Network, Node, Service } from '../../../proto/http/docker-objects.ts';
 import { groupOf, hostnameOf, networkTargets } from './cluster.ts';
 import { joined, type Findings } from './findings.ts';

@@ -1,9 +1,9 @@
 // Whether one service can move, and to which nodes.
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
-import { VolumeLabel } from '../../../common/pure/labels.ts';
+import { VolumeLabel } from '../../../common/pure/labels/labels.ts';
 import type { Service, Task } from '../../../proto/http/docker-objects.ts';
 import type { Port } from '../../../proto/http/docker-specs.ts';
-import { parseUntrustedJson } from '../../../common/pure/json.ts';
+import { parseUntrustedJson } from '../../../common/pure/text/json.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
 import { hostnameOf, isRunning, mayRun } from './cluster.ts';
 import { joined, type Findings } from './findings.ts';

@@ -1,6 +1,6 @@
 // Which copies of which volumes the swarm's tasks use, and which of them become homes.
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
-import { VolumeLabel } from '../../../common/pure/labels.ts';
+import { VolumeLabel } from '../../../common/pure/labels/labels.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
 import { showsHost } from '../../../common/pure/volumes/volume-options.ts';
 import type { Service, Task } from '../../../proto/http/docker-objects.ts';

@@ -1,9 +1,9 @@
 // The record of an import is a config of the swarm, so any manager can continue or undo the import.
-import { decodeBase64 } from '../../../common/pure/base64.ts';
-import { decodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeBase64 } from '../../../common/pure/text/base64.ts';
+import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
 import type { DataObject } from '../../../proto/http/docker-objects.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
-import { parseExactJson } from '../../../common/pure/json.ts';
+import { parseExactJson } from '../../../common/pure/text/json.ts';
 import type { DaemonApi } from '../context.ts';
 import { apiPath } from '../resources.ts';
 import { list } from './cluster.ts';

@@ -1,5 +1,5 @@
 // Reads the swarm's secrets. A task mounts them, and an exec, whose output the engine does not log, prints them.
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { LogFrames } from '../../../common/pure/logs/log-frames.ts';
 import { blockBytes, tarHeader } from '../../../common/run/image-archive/tar.ts';
 import type { DataObject } from '../../../proto/http/docker-objects.ts';

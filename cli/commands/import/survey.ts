@@ -1,4 +1,4 @@
-import { swarmNodeLabel } from '../../../common/pure/beside-swarm.ts';
+import { swarmNodeLabel } from '../../../common/pure/docker/beside-swarm.ts';
 import type { Node } from '../../../proto/http/docker-objects.ts';
 import type { Image } from '../../../proto/http/docker-responses.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';

@@ -1,4 +1,4 @@
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { type LogLine, sourceOf } from './render/log-line.ts';
 
 /** Allows for lines of other nodes that were still on their way, and for their clocks. */

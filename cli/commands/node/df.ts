@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import type { DiskUse } from '../../../proto/http/disks.ts';
 import type { MissingNode } from '../../../proto/http/usage.ts';
 import { renderTable } from '../../render/table.ts';

@@ -1,4 +1,4 @@
-import { keepVolumesLabel } from '../../../common/pure/labels.ts';
+import { keepVolumesLabel } from '../../../common/pure/labels/labels.ts';
 import type { NodeSpec } from '../../../proto/http/docker-objects.ts';
 import type { DrainedTask } from '../../../proto/http/moves.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';

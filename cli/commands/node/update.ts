@@ -1,4 +1,4 @@
-import { bareValue } from '../../../common/pure/text.ts';
+import { bareValue } from '../../../common/pure/text/text.ts';
 import type { NodeSpec } from '../../../proto/http/docker-objects.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { printable } from '../../render/text.ts';

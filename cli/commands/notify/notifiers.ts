@@ -1,4 +1,4 @@
-import { decodeSetting } from '../../../common/pure/text.ts';
+import { decodeSetting } from '../../../common/pure/text/text.ts';
 import type { NotifierSettings } from '../../../proto/http/notifiers.ts';
 import { isPlainTable, renderList } from '../../render/format.ts';
 import { printable } from '../../render/text.ts';

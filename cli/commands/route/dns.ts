@@ -1,5 +1,5 @@
 /** The verbs of `shoal route dns`. */
-import { formatDuration, parseDuration } from '../../../common/pure/duration.ts';
+import { formatDuration, parseDuration } from '../../../common/pure/time/duration.ts';
 import { renderList } from '../../render/format.ts';
 import { CliError, type CommandContext, type OutputFlags, usageError } from '../context.ts';
 import { readCredentials } from '../credentials-file.ts';

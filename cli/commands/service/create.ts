@@ -1,4 +1,4 @@
-import { scheduledJobWarning } from '../../../common/pure/label-warnings.ts';
+import { scheduledJobWarning } from '../../../common/pure/labels/label-warnings.ts';
 import type { CommandContext } from '../context.ts';
 import { idOf, printWarnings } from '../resources.ts';
 import { readEnvFiles } from './spec/env-file.ts';

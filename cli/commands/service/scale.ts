@@ -1,4 +1,4 @@
-import { ScaleLabel } from '../../../common/pure/labels.ts';
+import { ScaleLabel } from '../../../common/pure/labels/labels.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';

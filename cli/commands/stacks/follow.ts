@@ -1,6 +1,6 @@
-import { concatBytes } from '../../../common/pure/bytes.ts';
-import { healthNoteOf, withHealthNote } from '../../../common/pure/health-note.ts';
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
+import { healthNoteOf, withHealthNote } from '../../../common/pure/docker/health-note.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
 import { printable, printableLog, shortId } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes } from '../context.ts';
@@ -13,7 +13,7 @@ import { type Observation, waitFor } from '../waiter.ts';
 import { checkpointText } from './render/checkpoints.ts';
 import { progressLine, releaseScreen } from './render/progress.ts';
 import { changedNothing } from '../../../common/pure/stacks/unchanged-cause.ts';
-import { workOf } from '../../../common/pure/progress-text.ts';
+import { workOf } from '../../../common/pure/text/progress-text.ts';
 import { printEveryMs } from '../live-lines.ts';
 
 const pollMs = 100;

@@ -1,4 +1,4 @@
-import { labelOfKey } from '../../../common/pure/label-keys.ts';
+import { labelOfKey } from '../../../common/pure/labels/label-keys.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeModel, KeyPath } from '../../compose/model.ts';

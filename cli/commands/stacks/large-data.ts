@@ -1,7 +1,7 @@
 // The data of a project that is too large for a seed. A deploy imports it before the release starts.
 import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { ProjectPath } from '../../compose/paths/project-paths.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { printable } from '../../render/text.ts';
 import { checkImport, importVolume, type CheckedImport } from '../volumes/archives/import.ts';
 import type { ArchiveHost } from '../volumes/archives/port.ts';

@@ -1,4 +1,4 @@
-import { parseDuration } from '../../../common/pure/duration.ts';
+import { parseDuration } from '../../../common/pure/time/duration.ts';
 import type { StackMaintenance } from '../../../proto/http/routes.ts';
 import { printable } from '../../render/text.ts';
 import { usageError, type CommandContext } from '../context.ts';

@@ -1,4 +1,4 @@
-import { parseDuration } from '../../../common/pure/duration.ts';
+import { parseDuration } from '../../../common/pure/time/duration.ts';
 import {
   isNamedAfter,
   lifetimeText,

@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';

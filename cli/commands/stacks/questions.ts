@@ -1,4 +1,4 @@
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { PlanQuestion } from '../../../proto/http/stacks.ts';
 import { printable } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';

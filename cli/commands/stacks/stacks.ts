@@ -1,5 +1,5 @@
 /** The verbs of `shoal stack`. */
-import { forLastRelease } from '../../../common/pure/last-release.ts';
+import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
 import { renderPlan, renderReleases, renderStackList } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
@@ -10,7 +10,7 @@ import { parseCount } from '../service/spec/quantities.ts';
 import { adviseOnLostStart, followRelease } from './follow.ts';
 import { acceptPlan, printPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 import { humanAgo } from '../../render/age.ts';
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 
 interface StackArgs<Flags> {
   readonly name: string;

@@ -1,11 +1,11 @@
 // A daemon of the last release stores or drops what it does not know, and reports success. So the client compares what a deploy needs with the managers' versions.
-import { serviceLabels } from '../../../common/pure/labels.ts';
-import { plainLabel } from '../../../common/pure/route-names.ts';
+import { serviceLabels } from '../../../common/pure/labels/labels.ts';
+import { plainLabel } from '../../../common/pure/routes/route-names.ts';
 import {
   releaseHasFeature,
   releaseWith,
   type Feature,
-} from '../../../common/pure/feature-levels.ts';
+} from '../../../common/pure/cluster/feature-levels.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { DeployRequest } from '../../../proto/http/stacks.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';

@@ -5,7 +5,7 @@ import { lostData } from '../../compose/paths/classify.ts';
 import { pathVolumeName } from '../../compose/translate/names.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import type { PackedTree } from '../../compose/paths/pack.ts';
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import {
   chunkId,
   chunksOf,

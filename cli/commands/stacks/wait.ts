@@ -1,5 +1,5 @@
 // `shoal stack wait`.
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { ComposeOptions } from '../../compose/load/discover.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
 import { humanAgo } from '../../render/age.ts';

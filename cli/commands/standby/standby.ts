@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { parseStandbySize, standbySizeRule } from '../../../common/pure/standby/standby-size.ts';
 import type {
   PlannedStandby,

@@ -1,5 +1,5 @@
-import { renewExpiredLabel } from '../../../common/pure/labels.ts';
-import { nextCount } from '../../../common/pure/wide-integer.ts';
+import { renewExpiredLabel } from '../../../common/pure/labels/labels.ts';
+import { nextCount } from '../../../common/pure/text/wide-integer.ts';
 import type { Node, Swarm, TlsInfo } from '../../../proto/http/docker-objects.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { printable, sortedPairs } from '../../render/text.ts';

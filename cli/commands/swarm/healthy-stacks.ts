@@ -5,8 +5,8 @@ import type { Sparse } from '../../../proto/http/sparse.ts';
 import { readService } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
-import { plainLabel } from '../../../common/pure/route-names.ts';
-import { RouteLabel } from '../../../common/pure/labels.ts';
+import { plainLabel } from '../../../common/pure/routes/route-names.ts';
+import { RouteLabel } from '../../../common/pure/labels/labels.ts';
 
 /** The service ids of each stack whose services all work, whose last changes have succeeded, and that no problem names. */
 export async function askHealthyStacks(

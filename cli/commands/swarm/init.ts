@@ -1,11 +1,11 @@
-import { rotateLogsLabel } from '../../../common/pure/labels.ts';
+import { rotateLogsLabel } from '../../../common/pure/labels/labels.ts';
 import { type CommandContext, decoded, onOwnNode } from '../context.ts';
 import { awaitEncryption } from '../encryption/encryption.ts';
 import { parseCertExpiry, parseCount } from '../service/spec/quantities.ts';
 import { given } from '../service/spec/template.ts';
 import { isClusterEncrypted } from '../cluster/up-encryption.ts';
 import { runUnlockKey } from './unlock.ts';
-import { checkClusterName, isClusterName } from '../../../common/pure/cluster-name.ts';
+import { checkClusterName, isClusterName } from '../../../common/pure/cluster/cluster-name.ts';
 import { getDocker } from '../resources.ts';
 
 export interface InitFlags {

@@ -1,6 +1,6 @@
 import { Argument, type Command, type Option } from 'commander';
 
-import { defaultListenAddress } from '../../../common/pure/node-address.ts';
+import { defaultListenAddress } from '../../../common/pure/net/node-address.ts';
 import type { CaFlags } from './ca.ts';
 import { onOwnNode, usageError } from '../context.ts';
 import type { InitFlags } from './init.ts';

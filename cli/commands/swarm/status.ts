@@ -1,4 +1,4 @@
-import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339, parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { Node, Service, Task } from '../../../proto/http/docker-objects.ts';
 import { problemId, problemKinds, type Problem } from '../../../proto/http/problems.ts';
 import type { Risk } from '../../../proto/http/risks.ts';

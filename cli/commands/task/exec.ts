@@ -1,4 +1,4 @@
-import { ComposeLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel } from '../../../common/pure/labels/labels.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { LogFrames } from '../../../common/pure/logs/log-frames.ts';
 import type { Service } from '../../../proto/http/docker-objects.ts';

@@ -1,4 +1,4 @@
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { operationName, type ClusterVolume } from '../../../proto/http/volumes.ts';
 import { printable } from '../../render/text.ts';

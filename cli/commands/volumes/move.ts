@@ -1,4 +1,4 @@
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { VolumeMove, VolumeMoveRequest } from '../../../proto/http/volume-moves.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import { printable } from '../../render/text.ts';

@@ -1,6 +1,6 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
-import { decodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
 import type { BuildUser } from '../../../proto/http/builds.ts';
 import type { ComposeProject } from '../load/load.ts';
 import { resolvePath } from '../load/posix-path.ts';

@@ -1,5 +1,5 @@
 // Adds what a project's files leave implied, and drops what its profiles do not use.
-import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
+import { routeSecretsIn } from '../../../common/pure/routes/route-secret-name.ts';
 import type { Discovery } from './discover.ts';
 import type { Variables } from './interpolate.ts';
 import { references, type Sources } from './sources.ts';

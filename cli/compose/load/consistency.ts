@@ -13,7 +13,7 @@ import {
   treeAt,
 } from './tree.ts';
 import { type Use, usesOf } from './uses.ts';
-import { standbyLabel } from '../../../common/pure/labels.ts';
+import { standbyLabel } from '../../../common/pure/labels/labels.ts';
 
 /** Keys of a service that say the same as a key of `deploy`. */
 const synonyms: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
 // Parsers of the one-line forms of ports, mounts, devices and commands. No error quotes its input.
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
-import { parseIpv6 } from '../../../common/pure/ipv6.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
+import { parseIpv6 } from '../../../common/pure/net/ipv6.ts';
 import { type PlainObject, refuse } from './tree.ts';
 
 const portForm = 'it must be [[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]';

@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { decodeLossily, decodeText } from '../../../common/pure/text.ts';
+import { decodeLossily, decodeText } from '../../../common/pure/text/text.ts';
 import { readDotenv } from './dotenv.ts';
 import type { Variables } from './interpolate.ts';
 import { itemsOf, type Origin, Problems, refuse, type Tree, type VariableRead } from './tree.ts';

@@ -1,6 +1,6 @@
 // What a project's local files say about the cluster that it is meant for.
-import { clusterNameRule, isClusterName } from '../../../common/pure/cluster-name.ts';
-import { editDistance, nearWord } from '../../../common/pure/edit-distance.ts';
+import { clusterNameRule, isClusterName } from '../../../common/pure/cluster/cluster-name.ts';
+import { editDistance, nearWord } from '../../../common/pure/text/edit-distance.ts';
 import { type ComposeOptions, discover, type Discovery } from './discover.ts';
 import { interpolate } from './interpolate.ts';
 import { describe, placeOf } from './load.ts';

@@ -1,6 +1,6 @@
 // The shapes of single values, and of lists and mappings of them.
-import { parseByteSize } from '../../../common/pure/byte-size.ts';
-import { parseDuration, formatDuration } from '../../../common/pure/duration.ts';
+import { parseByteSize } from '../../../common/pure/text/byte-size.ts';
+import { parseDuration, formatDuration } from '../../../common/pure/time/duration.ts';
 import { laterWins } from './merge.ts';
 import { resolvePath } from './posix-path.ts';
 import { kindOf, type Reading, type Shape } from './shape.ts';

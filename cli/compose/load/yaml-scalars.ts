@@ -1,6 +1,6 @@
 // Compose reads unquoted scalars by rules that are neither YAML 1.1 nor 1.2: `0440` is octal, but
 // `22:22` and `no` are text.
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { Scalar } from './tree.ts';
 
 const timestampPattern =

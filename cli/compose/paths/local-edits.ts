@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { contentOf } from './classify.ts';
 import type { ProjectDisk } from './disk.ts';
 import type { PathScope } from './memory.ts';

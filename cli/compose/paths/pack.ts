@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import {
   encodeTree,

@@ -1,5 +1,5 @@
 // The mounts and labels that stand for a project's paths in a service's spec.
-import { filesLabel, ownersLabel } from '../../../common/pure/labels.ts';
+import { filesLabel, ownersLabel } from '../../../common/pure/labels/labels.ts';
 import { formatMountOwner, rootTarget } from '../../../common/pure/volumes/mount-owners.ts';
 import { formatTreeReference } from '../../../common/pure/stacks/tree-mounts.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';

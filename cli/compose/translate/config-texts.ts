@@ -1,4 +1,4 @@
-import { readUtf8 } from '../../../common/pure/utf8.ts';
+import { readUtf8 } from '../../../common/pure/text/utf8.ts';
 import type { ComposeModel, ComposeService } from '../model.ts';
 import type { ProjectFacts } from './scope.ts';
 

@@ -1,4 +1,4 @@
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import type { ComposeHealthcheck } from '../model.ts';
 import { translateFileUses } from './files.ts';
 import type { Place } from './findings.ts';

@@ -1,19 +1,19 @@
-import { nearWord } from '../../../common/pure/edit-distance.ts';
+import { nearWord } from '../../../common/pure/text/edit-distance.ts';
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
-import { labelOfKey } from '../../../common/pure/label-keys.ts';
+import { labelOfKey } from '../../../common/pure/labels/label-keys.ts';
 import {
   disposableLabel,
   labelRule,
   serviceLabels,
   standbyLabel,
-} from '../../../common/pure/labels.ts';
+} from '../../../common/pure/labels/labels.ts';
 import type { Place } from './findings.ts';
 import {
   makesRoute,
   routeLabel,
   isRouteName,
   routeNameRule,
-} from '../../../common/pure/route-names.ts';
+} from '../../../common/pure/routes/route-names.ts';
 
 /** A service's `x-shoal`. */
 export interface Extension {

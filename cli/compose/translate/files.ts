@@ -1,13 +1,13 @@
-import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
-import { readUtf8 } from '../../../common/pure/utf8.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import { renameRouteSecrets } from '../../../common/pure/routes/route-secret-name.ts';
+import { readUtf8 } from '../../../common/pure/text/utf8.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import type { ReleaseFile } from '../../../proto/http/release-request.ts';
 import type { ComposeFile, ComposeModel } from '../model.ts';
 import type { Place } from './findings.ts';
 import type { ProjectFacts, ServiceScope } from './scope.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { RuleLabel } from '../../../common/pure/labels.ts';
-import { plainLabel } from '../../../common/pure/route-names.ts';
+import { RuleLabel } from '../../../common/pure/labels/labels.ts';
+import { plainLabel } from '../../../common/pure/routes/route-names.ts';
 
 export type FileKind = 'secrets' | 'configs';
 

@@ -1,7 +1,7 @@
-import { parseByteSize } from '../../../common/pure/byte-size.ts';
-import { parseDuration } from '../../../common/pure/duration.ts';
+import { parseByteSize } from '../../../common/pure/text/byte-size.ts';
+import { parseDuration } from '../../../common/pure/time/duration.ts';
 import type { KeyPath } from '../model.ts';
-import { editDistance } from '../../../common/pure/edit-distance.ts';
+import { editDistance } from '../../../common/pure/text/edit-distance.ts';
 
 /** What became of a key that does not mean on a cluster what it means to Compose. It quotes no variable's value. */
 export interface Finding {

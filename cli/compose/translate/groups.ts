@@ -1,5 +1,5 @@
 // Finds the services that need each other on one node. It sees the whole project, also if only some services are released.
-import { groupLabel, labelWord } from '../../../common/pure/labels.ts';
+import { groupLabel, labelWord } from '../../../common/pure/labels/labels.ts';
 import { isHiddenFromTraefik } from '../../../common/pure/stacks/proxy-marks.ts';
 import { holdsNoData } from '../../../common/pure/volumes/system-paths.ts';
 import type { ReleaseGroup, ReleaseLink } from '../../../proto/http/release-request.ts';

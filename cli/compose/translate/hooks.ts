@@ -1,5 +1,5 @@
-import { hookEnvPrefix } from '../../../common/pure/hook-env.ts';
-import { HookLabel } from '../../../common/pure/labels.ts';
+import { hookEnvPrefix } from '../../../common/pure/docker/hook-env.ts';
+import { HookLabel } from '../../../common/pure/labels/labels.ts';
 import { literal } from './names.ts';
 import type { ServiceScope } from './scope.ts';
 

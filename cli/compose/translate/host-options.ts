@@ -1,5 +1,5 @@
-import { ComposeLabel, HostOptionLabel } from '../../../common/pure/labels.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import { ComposeLabel, HostOptionLabel } from '../../../common/pure/labels/labels.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import type { ComposeDeviceRequest, ComposeResources } from '../model.ts';
 import type { Place } from './findings.ts';
 import type { ServiceScope } from './scope.ts';

@@ -1,5 +1,5 @@
-import { ComposeLabel, CronLabel } from '../../../common/pure/labels.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import { ComposeLabel, CronLabel } from '../../../common/pure/labels/labels.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
 import type { ComposeRollout } from '../model.ts';
 import type { Place } from './findings.ts';

@@ -1,7 +1,7 @@
 // Connects the routes with forward auth to the project's login services.
-import { labelWord, LoginLabel, RouteLabel } from '../../../common/pure/labels.ts';
-import { loginsIn } from '../../../common/pure/login-address.ts';
-import { labelsByRoute, makesRoute, routeLabel } from '../../../common/pure/route-names.ts';
+import { labelWord, LoginLabel, RouteLabel } from '../../../common/pure/labels/labels.ts';
+import { loginsIn } from '../../../common/pure/routes/login-address.ts';
+import { labelsByRoute, makesRoute, routeLabel } from '../../../common/pure/routes/route-names.ts';
 import type { ComposeModel } from '../model.ts';
 import { objectName } from './names.ts';
 import type { ServiceScope } from './scope.ts';

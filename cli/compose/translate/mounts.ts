@@ -3,9 +3,9 @@ import {
   ComposeLabel,
   standbyLabel,
   VolumeLabel,
-} from '../../../common/pure/labels.ts';
-import { isTmpfsOption } from '../../../common/pure/tmpfs-options.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+} from '../../../common/pure/labels/labels.ts';
+import { isTmpfsOption } from '../../../common/pure/docker/tmpfs-options.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ComposeMount } from '../model.ts';
 import type { Place } from './findings.ts';

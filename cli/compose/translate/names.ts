@@ -1,5 +1,5 @@
 import { volumeNameAt } from '../../../common/pure/volumes/image-volumes.ts';
-import { nameChecksum } from '../../../common/pure/name-checksum.ts';
+import { nameChecksum } from '../../../common/pure/text/name-checksum.ts';
 import { pathVolumeStem } from '../../../common/pure/volumes/path-volumes.ts';
 
 const maxNameLength = 63;

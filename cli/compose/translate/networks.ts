@@ -1,11 +1,11 @@
-import { ComposeLabel, linksLabel } from '../../../common/pure/labels.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import { ComposeLabel, linksLabel } from '../../../common/pure/labels/labels.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { stackNamespaceLabel, type ReleaseNetwork } from '../../../proto/http/release-request.ts';
 import type { ComposeModel, ComposeNetwork, ComposePort } from '../model.ts';
 import type { Place } from './findings.ts';
 import { objectName } from './names.ts';
 import type { ServiceScope } from './scope.ts';
-import { everyAddress } from '../../../common/pure/port-addresses.ts';
+import { everyAddress } from '../../../common/pure/net/port-addresses.ts';
 
 /** Translates a top-level network. */
 export function translateNetwork(

@@ -1,4 +1,4 @@
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import type { ReleaseVolumes } from '../../../proto/http/release-request.ts';
 import type { ComposeModel, ComposeMount, ComposeService, Labels } from '../model.ts';
 import type { Place } from './findings.ts';

@@ -4,8 +4,8 @@ import {
   RouteLabel,
   serviceLabels,
   VolumeLabel,
-} from '../../../common/pure/labels.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+} from '../../../common/pure/labels/labels.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { stackNamespaceLabel, type ReleaseService } from '../../../proto/http/release-request.ts';
 import { translateContainer } from './container.ts';
 import { readExtension } from './extension.ts';
@@ -29,7 +29,7 @@ import {
   routeLabel,
   plainLabel,
   labelsByRoute,
-} from '../../../common/pure/route-names.ts';
+} from '../../../common/pure/routes/route-names.ts';
 import { withLoginNames, addLoginRoutes } from './logins.ts';
 
 const translatedKeys = `image build platform pull_policy entrypoint command environment labels

@@ -1,6 +1,6 @@
 // Translates `network_mode`, `ipc`, `pid` and `volumes_from` where they name another container.
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
-import { ShareLabel } from '../../../common/pure/labels.ts';
+import { ShareLabel } from '../../../common/pure/labels/labels.ts';
 import type { ComposeModel, ComposeMount, ComposeService } from '../model.ts';
 import { objectName } from './names.ts';
 import type { ServiceScope } from './scope.ts';

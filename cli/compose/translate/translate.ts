@@ -1,6 +1,6 @@
 import { checkpointSecondsMax } from '../../../common/pure/stacks/checkpoint-limits.ts';
-import { parseDuration } from '../../../common/pure/duration.ts';
-import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
+import { parseDuration } from '../../../common/pure/time/duration.ts';
+import { routeSecretsIn } from '../../../common/pure/routes/route-secret-name.ts';
 import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
 import { suggestion } from '../load/suggestion.ts';
@@ -11,9 +11,9 @@ import { translateNetwork } from './networks.ts';
 import type { ProjectFacts } from './scope.ts';
 import { imageOf, translateService } from './service.ts';
 import { findGroups } from './groups.ts';
-import { standbyLabel } from '../../../common/pure/labels.ts';
+import { standbyLabel } from '../../../common/pure/labels/labels.ts';
 import { regularServices, updateSchedules } from './updates.ts';
-import { loginsIn } from '../../../common/pure/login-address.ts';
+import { loginsIn } from '../../../common/pure/routes/login-address.ts';
 
 /** An image that must be built before the release. */
 export interface ImageBuild {

@@ -1,5 +1,5 @@
 import type { ContainerCreateBody } from '../../ports/engine-api.ts';
-import { isOlder } from '../../pure/engine-versions.ts';
+import { isOlder } from '../../pure/docker/engine-versions.ts';
 import { ShoalError } from '../../pure/errors.ts';
 
 /**

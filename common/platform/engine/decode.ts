@@ -16,7 +16,7 @@ import type {
   PortBinding,
 } from '../../ports/engine-api.ts';
 import { imageIdentitySinceMinor } from '../../pure/images/image-reference.ts';
-import { isOlder } from '../../pure/engine-versions.ts';
+import { isOlder } from '../../pure/docker/engine-versions.ts';
 import { listOf, mapOf, member, numberOf, textMapOf, textOf, textsOf } from './parse.ts';
 import { isHiddenFromTraefik, proxiesAskedFor } from '../../pure/stacks/proxy-marks.ts';
 import { majorVersionIn } from '../../pure/volumes/database-versions.ts';

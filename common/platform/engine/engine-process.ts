@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 
 import { unlessThrown } from '../../pure/errors.ts';
-import { noDnsSettings, type DnsSettings } from '../../pure/resolv-conf.ts';
+import { noDnsSettings, type DnsSettings } from '../../pure/net/resolv-conf.ts';
 
 const list = { type: 'string', multiple: true } as const;
 const flags = { dns: list, 'dns-search': list, 'dns-opt': list, 'config-file': list } as const;

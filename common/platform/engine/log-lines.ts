@@ -1,5 +1,5 @@
 import type { ContainerLogLine } from '../../ports/engine-api.ts';
-import { concatBytes } from '../../pure/bytes.ts';
+import { concatBytes } from '../../pure/text/bytes.ts';
 import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import { type LogFrame, LogFrames } from '../../pure/logs/log-frames.ts';

@@ -1,5 +1,5 @@
 import type { ContainerCreateBody, MountBody } from '../../ports/engine-api.ts';
-import { isOlder } from '../../pure/engine-versions.ts';
+import { isOlder } from '../../pure/docker/engine-versions.ts';
 
 /**
  * Moves the mounts that the engine would not honour in `Mounts` to the fields behind `docker run -v`

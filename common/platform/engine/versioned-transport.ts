@@ -4,7 +4,7 @@ import {
   newestApiVersion,
   preferredApiVersion,
   type ApiRange,
-} from '../../pure/engine-versions.ts';
+} from '../../pure/docker/engine-versions.ts';
 import { isShoalError, ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import { engineAnswerMs } from './limits.ts';

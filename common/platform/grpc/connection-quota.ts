@@ -1,4 +1,4 @@
-import { parseIpv6 } from '../../pure/ipv6.ts';
+import { parseIpv6 } from '../../pure/net/ipv6.ts';
 
 /** Which connection limit was reached: the total, or the one per address. */
 export type QuotaRefusal = 'total' | 'address';

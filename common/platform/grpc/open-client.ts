@@ -9,7 +9,7 @@ import {
   type ChannelOptions,
 } from '@grpc/grpc-js';
 import { limits } from '../../pure/limits.ts';
-import { addressOfPlace } from '../../pure/node-address.ts';
+import { addressOfPlace } from '../../pure/net/node-address.ts';
 
 const scheme = 'shoal';
 /** The channel option that carries a client's address to its resolver. */

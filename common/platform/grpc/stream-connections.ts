@@ -9,7 +9,7 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import type { ConnectionServer, NodeConnection } from '../../ports/streams.ts';
-import { freeBytes } from '../../pure/bytes.ts';
+import { freeBytes } from '../../pure/text/bytes.ts';
 import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import { Wakeup } from '../../run/wakeup.ts';

@@ -1,7 +1,7 @@
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js';
 import { isErrorCode, isShoalError, ShoalError } from '../../pure/errors.ts';
 import type { ErrorCodeName, ErrorFields } from '../../pure/errors.ts';
-import { tryParseJson } from '../../pure/json.ts';
+import { tryParseJson } from '../../pure/text/json.ts';
 
 /** Encoded size of an RPC error. A larger error is sent without its fields. */
 const maxRpcErrorBytes = 4096;

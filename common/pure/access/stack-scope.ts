@@ -1,4 +1,4 @@
-import { parseCidr, subnetContains } from '../ipv4.ts';
+import { parseCidr, subnetContains } from '../net/ipv4.ts';
 
 /** The limit of a stack token. A caller without one may reach every stack. */
 export interface StackScope {

@@ -1,5 +1,5 @@
 // The ids of the contents that restores have replaced. An id is a time in UTC, such as `20260301-023000`.
-import { formatRfc3339, parseRfc3339 } from '../rfc3339.ts';
+import { formatRfc3339, parseRfc3339 } from '../time/rfc3339.ts';
 
 const idPattern = /^(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)$/;
 

@@ -1,6 +1,6 @@
-import { decodeBase64 } from '../base64.ts';
+import { decodeBase64 } from '../text/base64.ts';
 import { registryOf } from './image-reference.ts';
-import { readUtf8 } from '../utf8.ts';
+import { readUtf8 } from '../text/utf8.ts';
 
 const hubNames: ReadonlySet<string> = new Set(['index.docker.io', 'registry-1.docker.io']);
 

@@ -1,6 +1,6 @@
 // The value of `x-shoal.updates`.
-import type { Calendar, Schedule } from '../calendar.ts';
-import { parseDuration } from '../duration.ts';
+import type { Calendar, Schedule } from '../time/calendar.ts';
+import { parseDuration } from '../time/duration.ts';
 
 export const dayMs = 86_400_000;
 const delayMsMax = 30 * dayMs;

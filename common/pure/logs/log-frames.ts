@@ -1,4 +1,4 @@
-import { concatBytes } from '../bytes.ts';
+import { concatBytes } from '../text/bytes.ts';
 
 /**
  * The stream that a log frame belongs to. `failure` carries the sender's error text when it aborts

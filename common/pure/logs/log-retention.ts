@@ -1,7 +1,7 @@
 // How long, and how much of, the logs of a service's removed containers a node keeps.
-import { parseByteSize } from '../byte-size.ts';
-import { parseDuration } from '../duration.ts';
-import { labelDefault, labelWord, LogLabel } from '../labels.ts';
+import { parseByteSize } from '../text/byte-size.ts';
+import { parseDuration } from '../time/duration.ts';
+import { labelDefault, labelWord, LogLabel } from '../labels/labels.ts';
 
 export const keepMsMax: number = 90 * 86_400_000;
 

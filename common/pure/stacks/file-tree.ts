@@ -1,10 +1,10 @@
 // A file or directory of a project as one archive, which the cluster names by its SHA-256. The
 // archive is a line with the format's name, a line of JSON that lists the entries, and the contents
 // of the files in that order. It has no times, so equal trees have equal names.
-import { concatBytes } from '../bytes.ts';
+import { concatBytes } from '../text/bytes.ts';
 import { ShoalError } from '../errors.ts';
-import { tryParseJson } from '../json.ts';
-import { readUtf8 } from '../utf8.ts';
+import { tryParseJson } from '../text/json.ts';
+import { readUtf8 } from '../text/utf8.ts';
 
 export const maxTreeBytes: number = 256 * 1024 * 1024;
 export const maxTreeEntries = 50_000;

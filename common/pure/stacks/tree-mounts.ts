@@ -1,5 +1,5 @@
 // The label `shoal.files`, which lists the file trees that a container mounts.
-import { filesLabel, labelValueError } from '../labels.ts';
+import { filesLabel, labelValueError } from '../labels/labels.ts';
 
 export interface TreeReference {
   readonly hash: string;

@@ -1,10 +1,10 @@
 // A patch builds a file tree's archive from another one, its base. It is a line with the format's name and the
 // base's hash, a line of JSON with ranges `[offset, length]` of the base, and the bytes of the ranges with offset -1.
-import { concatBytes } from '../bytes.ts';
+import { concatBytes } from '../text/bytes.ts';
 import { ShoalError } from '../errors.ts';
 import { maxTreeBytes } from './file-tree.ts';
-import { tryParseJson } from '../json.ts';
-import { readUtf8 } from '../utf8.ts';
+import { tryParseJson } from '../text/json.ts';
+import { readUtf8 } from '../text/utf8.ts';
 
 const format = 'shoal-patch 1 ';
 const headBytes = format.length + 65;

@@ -1,6 +1,6 @@
 // The rules of stored variables. No error quotes a value, or a name that may be one.
 import { refuseInput } from '../errors.ts';
-import { utf8Length } from '../utf8.ts';
+import { utf8Length } from '../text/utf8.ts';
 
 export const variableBytesMax = 65_536;
 /** Hexadecimal digits of a value's SHA-256 that a release records. */

@@ -1,7 +1,7 @@
 // The space that a restore or an import may take in the fixed-size file system of a volume with a standby.
-import { humanBytes } from '../byte-size.ts';
+import { humanBytes } from '../text/byte-size.ts';
 import { ShoalError } from '../errors.ts';
-import { shellQuote } from '../shell-quote.ts';
+import { shellQuote } from '../text/shell-quote.ts';
 
 const gibibyte = 2 ** 30;
 /** What stays free for the running service. */

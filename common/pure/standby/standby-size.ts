@@ -1,4 +1,4 @@
-import { humanBytes, parseByteSize } from '../byte-size.ts';
+import { humanBytes, parseByteSize } from '../text/byte-size.ts';
 
 const mebibyte = 2 ** 20;
 const bytesMin = 64 * mebibyte;

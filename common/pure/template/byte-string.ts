@@ -2,7 +2,7 @@
  * Go's strings are bytes: `len` and `slice` count bytes, and a secret need not be UTF-8. Inside a template every string is therefore a
  * byte string, which has one character from U+0000 to U+00FF for each byte.
  */
-import { readUtf8 } from '../utf8.ts';
+import { readUtf8 } from '../text/utf8.ts';
 
 const chunkBytes = 8192;
 const nonAscii = /[\u0080-\uffff]/;

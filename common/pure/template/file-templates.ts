@@ -1,5 +1,5 @@
 import { isShoalError, ShoalError } from '../errors.ts';
-import type { FileKind } from '../file-references.ts';
+import type { FileKind } from '../docker/file-references.ts';
 import { limits } from '../limits.ts';
 import { TemplateBudget } from './budget.ts';
 import { fromBytes, fromText, toBytes, toText } from './byte-string.ts';

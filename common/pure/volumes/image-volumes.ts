@@ -1,4 +1,4 @@
-import { nameChecksum } from '../name-checksum.ts';
+import { nameChecksum } from '../text/name-checksum.ts';
 
 /** Before level 4, a running task of a release names in its status message the image's volumes that its spec does not mount. */
 const prefix = 'started with anonymous volumes at ';

@@ -1,5 +1,5 @@
 // The label `shoal.files.owners`, which gives empty volumes an owner and a mode.
-import { labelValueError, ownersLabel } from '../labels.ts';
+import { labelValueError, ownersLabel } from '../labels/labels.ts';
 import { cleanTarget } from '../stacks/tree-mounts.ts';
 
 export interface Ownership {

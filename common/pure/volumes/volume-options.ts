@@ -1,4 +1,4 @@
-import { nameChecksum } from '../name-checksum.ts';
+import { nameChecksum } from '../text/name-checksum.ts';
 
 /** The file systems that show nothing of the host. */
 const hostlessTypes = /^(nfs4?|cifs|smb3|ceph|tmpfs)$/;

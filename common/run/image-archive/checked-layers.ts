@@ -1,8 +1,8 @@
 // An engine does not read a layer whose digest it knows, so an archive could name the layers of another image without having them.
 import type { EngineImages } from '../../ports/engine-images.ts';
-import { JsonFields } from '../../pure/json-fields.ts';
-import { parseUntrustedJson } from '../../pure/json.ts';
-import { decodeUtf8 } from '../../pure/utf8.ts';
+import { JsonFields } from '../../pure/text/json-fields.ts';
+import { parseUntrustedJson } from '../../pure/text/json.ts';
+import { decodeUtf8 } from '../../pure/text/utf8.ts';
 import { maxDocumentBytes } from './image-identity.ts';
 import { blockBytes, damaged, padded, readerOf, tarFile, tarHeader } from './tar.ts';
 

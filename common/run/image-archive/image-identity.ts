@@ -1,8 +1,8 @@
 // The classic image store names an image by the digest of its config, and the containerd image store by that of its manifest or index.
 import { isShoalError } from '../../pure/errors.ts';
-import { decodeUtf8 } from '../../pure/utf8.ts';
-import { JsonFields } from '../../pure/json-fields.ts';
-import { parseUntrustedJson } from '../../pure/json.ts';
+import { decodeUtf8 } from '../../pure/text/utf8.ts';
+import { JsonFields } from '../../pure/text/json-fields.ts';
+import { parseUntrustedJson } from '../../pure/text/json.ts';
 
 /** Size of a config, a manifest or an index, and the manifests of one index. */
 export const maxDocumentBytes = 8_388_608;

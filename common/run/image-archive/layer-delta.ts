@@ -1,6 +1,6 @@
 // A delta describes a layer by the parts of other layers, its bases. Each record has a head, and then the new bytes that precede a copy.
 import type { PlainLayer } from '../../ports/layer-files.ts';
-import { concatBytes } from '../../pure/bytes.ts';
+import { concatBytes } from '../../pure/text/bytes.ts';
 import type { Part, PartIndex } from './layer-parts.ts';
 import { damaged, readerOf } from './tar.ts';
 

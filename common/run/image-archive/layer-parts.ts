@@ -1,6 +1,6 @@
 // Cuts a layer into parts that stay the same when the bytes around them change. Each tar header is a part, because a rebuild gives every
 // file a new time. A file's content is cut where a rolling hash says, so an edit changes only the parts near it.
-import { concatBytes } from '../../pure/bytes.ts';
+import { concatBytes } from '../../pure/text/bytes.ts';
 import { blockBytes, padded, sizeIn } from './tar.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;

@@ -1,9 +1,9 @@
 // The messages by which an image moves as layers, between a client and a node or between nodes. Each is an entry of a tar archive.
 import type { LayerBlob, LayerFiles, SentBlob } from '../../ports/layer-files.ts';
 import { ShoalError } from '../../pure/errors.ts';
-import { JsonFields } from '../../pure/json-fields.ts';
-import { parseUntrustedJson } from '../../pure/json.ts';
-import { decodeUtf8 } from '../../pure/utf8.ts';
+import { JsonFields } from '../../pure/text/json-fields.ts';
+import { parseUntrustedJson } from '../../pure/text/json.ts';
+import { decodeUtf8 } from '../../pure/text/utf8.ts';
 import { isDigest, maxDocumentBytes } from './image-identity.ts';
 import { damaged, jsonFile, padded, streamedFile, tarFile, type TarReader } from './tar.ts';
 

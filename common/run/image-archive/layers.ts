@@ -1,6 +1,6 @@
 // An engine with the classic image store does not open the file of a layer that it has, so an archive may lack that file.
-import { JsonFields } from '../../pure/json-fields.ts';
-import type { JsonValue } from '../../pure/json.ts';
+import { JsonFields } from '../../pure/text/json-fields.ts';
+import type { JsonValue } from '../../pure/text/json.ts';
 import { readerOf } from './tar.ts';
 import { lowerLayerFiles, untaggedArchive } from './untagged-archive.ts';
 

@@ -1,5 +1,5 @@
-import { JsonFields } from '../../pure/json-fields.ts';
-import type { JsonValue } from '../../pure/json.ts';
+import { JsonFields } from '../../pure/text/json-fields.ts';
+import type { JsonValue } from '../../pure/text/json.ts';
 import { type EngineJson, usesContainerdStore } from './layers.ts';
 
 /** The calls to the engine that loads an archive. */

@@ -1,4 +1,4 @@
-import { concatBytes } from '../../pure/bytes.ts';
+import { concatBytes } from '../../pure/text/bytes.ts';
 import { ShoalError } from '../../pure/errors.ts';
 
 export const blockBytes = 512;

@@ -1,7 +1,7 @@
 import { isShoalError, ShoalError } from '../../pure/errors.ts';
-import { decodeUtf8 } from '../../pure/utf8.ts';
-import { JsonFields } from '../../pure/json-fields.ts';
-import { parseUntrustedJson } from '../../pure/json.ts';
+import { decodeUtf8 } from '../../pure/text/utf8.ts';
+import { JsonFields } from '../../pure/text/json-fields.ts';
+import { parseUntrustedJson } from '../../pure/text/json.ts';
 import { type ImageIdentity, maxDocumentBytes } from './image-identity.ts';
 import { blockBytes, damaged, jsonFile, padded, tarHeader } from './tar.ts';
 import type { TarEntry, TarReader } from './tar.ts';

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 
-import { filesLabel } from '../../../common/pure/labels.ts';
+import { filesLabel } from '../../../common/pure/labels/labels.ts';
 import type { FieldChange, ServiceChanges } from '../../../proto/http/service-changes.ts';
 import { useRoute } from '../../api/use-live.ts';
 import { Card, Empty } from '../../components/card.tsx';

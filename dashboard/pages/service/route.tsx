@@ -2,7 +2,7 @@ import { RecentTrafficRows } from './recent-traffic.tsx';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
-import { latencyText } from '../../../common/pure/latency-text.ts';
+import { latencyText } from '../../../common/pure/routes/latency-text.ts';
 import type { RouteTraffic, RouteSummary } from '../../../proto/http/routes.ts';
 import { useRoute } from '../../api/use-live.ts';
 import { Card } from '../../components/card.tsx';

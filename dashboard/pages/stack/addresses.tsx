@@ -12,7 +12,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import { isLinkable } from '../../model/http-routes.ts';
 import { portAddresses } from '../../model/ports.ts';
 import { relayedHost } from '../../api/relay.ts';
-import { bracketed } from '../../../common/pure/port-addresses.ts';
+import { bracketed } from '../../../common/pure/net/port-addresses.ts';
 
 interface AddressesProps {
   readonly cluster: Cluster;

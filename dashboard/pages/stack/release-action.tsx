@@ -1,4 +1,4 @@
-import { forLastRelease } from '../../../common/pure/last-release.ts';
+import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
 import type { VNode } from 'preact';
 
 import type { ReleaseStart, RollbackRequest } from '../../../proto/http/stacks.ts';

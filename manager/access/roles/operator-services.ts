@@ -1,6 +1,6 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { registryOf } from '../../../common/pure/images/image-reference.ts';
-import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
 import type {
   ClusterApi,
   NetworkView,
@@ -9,7 +9,7 @@ import type {
 } from '../../../proto/ports/cluster-api.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { newServiceSpec, type ServiceSpec, UpdateFailureAction } from '../../../proto/gen/specs.ts';
-import { privilegesOf, type Privilege } from '../../specs/privileged.ts';
+import { privilegesOf, type Privilege } from '../../specs/services/privileged.ts';
 import { guardedShare } from './operator-shares.ts';
 import { borrowedVolume, guardedVolumes, localNetworkIds, volumesOf } from './operator-volumes.ts';
 import { requireRole, roleRefusal, type Caller } from './require-role.ts';

@@ -1,7 +1,7 @@
-import { isTargetOf } from '../../../common/pure/share-targets.ts';
-import { privilegedSetting, shareKeys, type Privilege } from '../../specs/privileged.ts';
-import { parseShares } from '../../specs/share-labels.ts';
-import { sharesOf } from '../../specs/shares.ts';
+import { isTargetOf } from '../../../common/pure/docker/share-targets.ts';
+import { privilegedSetting, shareKeys, type Privilege } from '../../specs/services/privileged.ts';
+import { parseShares } from '../../specs/services/share-labels.ts';
+import { sharesOf } from '../../specs/services/shares.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ClusterApi, RequestContext } from '../../../proto/ports/cluster-api.ts';

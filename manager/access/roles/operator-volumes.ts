@@ -1,7 +1,7 @@
-import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
 import type { ClusterApi, RequestContext, ServiceView } from '../../../proto/ports/cluster-api.ts';
 import { type Mount, MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { isPrivilegedMount, privilegedSetting } from '../../specs/privileged.ts';
+import { isPrivilegedMount, privilegedSetting } from '../../specs/services/privileged.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 

@@ -1,4 +1,4 @@
-import { isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
+import { isPredefinedNetwork } from '../../../common/pure/net/network-kinds.ts';
 import { isGranted, isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { ownsVolume } from '../../stacks/plan/rules/owners.ts';

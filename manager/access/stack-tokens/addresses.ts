@@ -1,13 +1,13 @@
 // The addresses that a stack token's containers may have. Bridges and VIPs are in the host's network namespace, which all stacks share.
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
-import { parseCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
-import { ComposeLabel } from '../../../common/pure/labels.ts';
+import { parseCidr, parseIpv4 } from '../../../common/pure/net/ipv4.ts';
+import { ComposeLabel } from '../../../common/pure/labels/labels.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import type { NetworkSpec, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { servicesOfStack, stackOf } from '../../stacks/rules/stack.ts';
-import { isOnDefaultBridge, networksOf } from '../../specs/host-sharing.ts';
-import { parseRoutes } from '../../specs/route-labels.ts';
-import { parseShares } from '../../specs/share-labels.ts';
+import { isOnDefaultBridge, networksOf } from '../../specs/services/host-sharing.ts';
+import { parseRoutes } from '../../specs/routes/route-labels.ts';
+import { parseShares } from '../../specs/services/share-labels.ts';
 import { networkBucket } from '../../store/buckets.ts';
 import { networkOf, networkRefusals, type RequestLimit } from './references.ts';
 import { unlessGranted, type Limit, type Refusal } from '../scope/refusal.ts';

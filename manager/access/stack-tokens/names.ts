@@ -1,6 +1,6 @@
 // The names that a stack token may give to new objects.
-import { ComposeLabel } from '../../../common/pure/labels.ts';
-import { isTargetOf } from '../../../common/pure/share-targets.ts';
+import { ComposeLabel } from '../../../common/pure/labels/labels.ts';
+import { isTargetOf } from '../../../common/pure/docker/share-targets.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';

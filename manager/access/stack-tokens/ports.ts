@@ -6,15 +6,15 @@ import { portProtocolName, type PortConfig, type ServiceSpec } from '../../../pr
 import { newReportListenersRequest } from '../../../proto/gen/usage.ts';
 import { listenerReportsClient } from '../../../proto/rpc/usage.ts';
 import { servicesOfStack } from '../../stacks/rules/stack.ts';
-import { hostListeners, isShoalPort, listensOn } from '../../specs/host-sharing.ts';
-import { routeSettingsOf } from '../../specs/routes.ts';
+import { hostListeners, isShoalPort, listensOn } from '../../specs/services/host-sharing.ts';
+import { routeSettingsOf } from '../../specs/routes/routes.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { isSamePort } from '../../controlapi/services/ports.ts';
 import type { Nodes } from '../../stacks/plan/local-images.ts';
 import { foreignSpecs, type Limit, type Refusal } from '../scope/refusal.ts';
 import { isDown } from '../../store/node-status.ts';
-import { namedAddresses } from '../../specs/port-addresses.ts';
+import { namedAddresses } from '../../specs/ports/port-addresses.ts';
 
 const key = 'ports';
 const firstUserPort = 1024;

@@ -1,10 +1,10 @@
 // Limits a stack token's project. The request is checked before it is planned, because a plan would describe what it names.
-import { fileReferences } from '../../../common/pure/file-references.ts';
+import { fileReferences } from '../../../common/pure/docker/file-references.ts';
 import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
-import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
+import { routeSecretsIn } from '../../../common/pure/routes/route-secret-name.ts';
 import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
 import type { Nodes } from '../../stacks/plan/local-images.ts';

@@ -1,15 +1,15 @@
 // The networks, secrets, configs and volumes that a stack token's container may reach.
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
-import { fileReferences, type FileKind } from '../../../common/pure/file-references.ts';
-import { isTargetOf } from '../../../common/pure/share-targets.ts';
+import { fileReferences, type FileKind } from '../../../common/pure/docker/file-references.ts';
+import { isTargetOf } from '../../../common/pure/docker/share-targets.ts';
 import { isGranted, isInScope, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import type { ServiceSpec, Share } from '../../../proto/gen/specs.ts';
-import { isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
+import { isPredefinedNetwork } from '../../../common/pure/net/network-kinds.ts';
 import { declaredVolumes, storedSpecs } from '../../stacks/plan/rules/owners.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
-import { shareKeys } from '../../specs/privileged.ts';
-import { parseShares } from '../../specs/share-labels.ts';
-import { sharesOf } from '../../specs/shares.ts';
+import { shareKeys } from '../../specs/services/privileged.ts';
+import { parseShares } from '../../specs/services/share-labels.ts';
+import { sharesOf } from '../../specs/services/shares.ts';
 import type { NetworkRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNetwork } from '../../controlapi/networks/network.ts';

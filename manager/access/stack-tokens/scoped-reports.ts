@@ -9,7 +9,7 @@ import type { StoreView } from '../../store/view.ts';
 import { foreignNameMask } from '../scope/masks.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';
 import { viewFor } from '../scope/scoped-view.ts';
-import { hostsOf } from '../../../common/pure/service-routes.ts';
+import { hostsOf } from '../../../common/pure/routes/service-routes.ts';
 
 /** A stack token gets the problems of its own objects, and learns when the list may be out of date. */
 export function problemsFor(

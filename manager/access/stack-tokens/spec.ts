@@ -1,7 +1,7 @@
 // Everything that limits one spec of a stack token.
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
-import { filesLabel } from '../../../common/pure/labels.ts';
-import { routeSecretsIn } from '../../../common/pure/route-secret-name.ts';
+import { filesLabel } from '../../../common/pure/labels/labels.ts';
+import { routeSecretsIn } from '../../../common/pure/routes/route-secret-name.ts';
 import { isGranted } from '../../../common/pure/access/stack-scope.ts';
 import { parseTreeReferences } from '../../../common/pure/stacks/tree-mounts.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';

@@ -1,18 +1,18 @@
 // The host names and DNS names by which a stack token's service could get the traffic of others. A stack keeps those that it has.
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
-import { GuardLabel, RouteLabel } from '../../../common/pure/labels.ts';
-import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { GuardLabel, RouteLabel } from '../../../common/pure/labels/labels.ts';
+import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
 import { isGranted, isInScope } from '../../../common/pure/access/stack-scope.ts';
 import type { ServiceSpec, HttpRoute } from '../../../proto/gen/specs.ts';
 import { servicesOfStack, stackOf } from '../../stacks/rules/stack.ts';
-import { parseRoutes } from '../../specs/route-labels.ts';
-import { namesOn, networksOf } from '../../specs/host-sharing.ts';
+import { parseRoutes } from '../../specs/routes/route-labels.ts';
+import { namesOn, networksOf } from '../../specs/services/host-sharing.ts';
 import { networkOf, networkRefusals } from './references.ts';
 import { foreignSpecs, unlessGranted, type Limit, type Refusal } from '../scope/refusal.ts';
-import { routesOf, hostsOf } from '../../../common/pure/service-routes.ts';
-import { routeLabel } from '../../../common/pure/route-names.ts';
-import { commonHosts } from '../../specs/routes.ts';
-import { loginsIn } from '../../../common/pure/login-address.ts';
+import { routesOf, hostsOf } from '../../../common/pure/routes/service-routes.ts';
+import { routeLabel } from '../../../common/pure/routes/route-names.ts';
+import { commonHosts } from '../../specs/routes/routes.ts';
+import { loginsIn } from '../../../common/pure/routes/login-address.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';
 import { isNameOfStack } from '../scope/stack-names.ts';
 

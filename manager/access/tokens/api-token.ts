@@ -1,6 +1,6 @@
 import { apiRoles, isApiRole } from '../../../common/pure/access/api-roles.ts';
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import type { TokenView } from '../../../proto/ports/token-api.ts';
 import { Facet, newApiToken, Table } from '../../../proto/gen/objects.ts';
 import type { ApiTokenSpec } from '../../../proto/gen/specs.ts';

@@ -18,7 +18,7 @@ import { createTokenChange, removeTokenChange, tokenView } from './api-token.ts'
 import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { checkScope } from './token-scope.ts';
-import { apiLabel } from '../../../common/pure/labels.ts';
+import { apiLabel } from '../../../common/pure/labels/labels.ts';
 
 /** Lets secret scanners recognise a bearer token. */
 const secretPrefix = 'shoal_';

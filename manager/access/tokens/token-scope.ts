@@ -1,6 +1,6 @@
 import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
 import { invalid } from '../../../common/pure/errors.ts';
-import { parseCidr } from '../../../common/pure/ipv4.ts';
+import { parseCidr } from '../../../common/pure/net/ipv4.ts';
 import {
   grantKinds,
   isStackPattern,

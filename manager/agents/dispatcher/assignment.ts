@@ -1,12 +1,12 @@
 import { newAssignment, newNodeNetwork } from '../../../proto/gen/dispatcher.ts';
 import type { Assignment, NodeNetwork } from '../../../proto/gen/dispatcher.ts';
 import { type LogDriver, PublishMode, type TaskSpec } from '../../../proto/gen/specs.ts';
-import { ComposeLabel, rotateLogsLabel } from '../../../common/pure/labels.ts';
-import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
+import { ComposeLabel, rotateLogsLabel } from '../../../common/pure/labels/labels.ts';
+import { isOverlay, isPredefinedNetwork } from '../../../common/pure/net/network-kinds.ts';
 import { nodeLocalNetworks } from '../../allocator/attachments.ts';
 import { networkWithId } from '../../allocator/predefined-networks.ts';
-import { hasBehaviour } from '../../specs/behaviours.ts';
-import { shownSlot } from '../../specs/job.ts';
+import { hasBehaviour } from '../../specs/services/behaviours.ts';
+import { shownSlot } from '../../specs/services/job.ts';
 import type { NetworkRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

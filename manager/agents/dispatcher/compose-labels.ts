@@ -1,4 +1,4 @@
-import { composeNames } from '../../../common/pure/share-targets.ts';
+import { composeNames } from '../../../common/pure/docker/share-targets.ts';
 import type { ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
 import { isDeployed } from '../../stacks/rules/deployed.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -1,5 +1,5 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { belowFloor } from '../../../common/pure/feature-levels.ts';
+import { belowFloor } from '../../../common/pure/cluster/feature-levels.ts';
 import { isBelowFloor } from '../../store/levels.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import type { NodeId, SetId, TaskId } from '../../../common/pure/ids.ts';
@@ -53,9 +53,9 @@ import { RemoteSessions } from './remote-sessions.ts';
 import { sessionState } from './session-state.ts';
 import { Sessions, streamInSession, type NodeSession } from './sessions.ts';
 import { StatusWriter } from './status-writer.ts';
-import { machineError } from '../../../common/pure/machine-verdict.ts';
+import { machineError } from '../../../common/pure/cluster/machine-verdict.ts';
 import { MachineGate } from './machine-gate.ts';
-import { forLastRelease } from '../../../common/pure/last-release.ts';
+import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
 
 /** Version of the worker protocol that this build serves. */
 const protocol = 1;

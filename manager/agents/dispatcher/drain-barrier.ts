@@ -9,7 +9,7 @@ import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { hasPublishedEndpoint } from './endpoint-set.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
-import { isServing, isWell, lacksEngine, servesTraffic } from '../../specs/serving.ts';
+import { isServing, isWell, lacksEngine, servesTraffic } from '../../specs/tasks/serving.ts';
 import { deadlines } from '../../deadlines.ts';
 
 /** A task whose stop the drain barrier withholds from its node. */

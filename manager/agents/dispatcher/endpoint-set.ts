@@ -8,17 +8,17 @@ import {
 } from '../../../proto/gen/specs.ts';
 import type { NetworkId, ServiceId } from '../../../common/pure/ids.ts';
 import { isIngress } from '../../allocator/ports.ts';
-import { balancingOf } from '../../specs/balancing-labels.ts';
-import { canaryShareOf, openCanary, trialVersion } from '../../specs/open-canary.ts';
-import { closureOf, dependsOnRules, servedRoutes, commonHosts } from '../../specs/routes.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
+import { balancingOf } from '../../specs/ports/balancing-labels.ts';
+import { canaryShareOf, openCanary, trialVersion } from '../../specs/services/open-canary.ts';
+import { closureOf, dependsOnRules, servedRoutes, commonHosts } from '../../specs/routes/routes.ts';
+import { isSameVersion } from '../../specs/tasks/same-container.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backendsAmong } from './presence.ts';
 import { newTcpPort } from '../../../proto/gen/objects.ts';
-import { listedPorts, routesOf } from '../../../common/pure/service-routes.ts';
-import { withUnnamedTls } from '../../specs/unnamed-tls.ts';
+import { listedPorts, routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { withUnnamedTls } from '../../specs/routes/unnamed-tls.ts';
 
 /** Endpoints of one service that are sent to a node. */
 const maxEndpointSetTasks = 8192;

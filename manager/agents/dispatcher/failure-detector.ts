@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { belowFloor } from '../../../common/pure/feature-levels.ts';
+import { belowFloor } from '../../../common/pure/cluster/feature-levels.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Clock } from '../../../common/ports/clock.ts';

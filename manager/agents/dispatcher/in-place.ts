@@ -1,5 +1,5 @@
 import type { NodeId } from '../../../common/pure/ids.ts';
-import { windowStartMs } from '../../../common/pure/restart-rules.ts';
+import { windowStartMs } from '../../../common/pure/docker/restart-rules.ts';
 import {
   type Assignment,
   newInPlaceRestarts,
@@ -7,7 +7,7 @@ import {
 } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { hasOtherNode, keepsContainer, whyStopped } from '../../lifecycle/in-place.ts';
-import { asksToPrepare, asksForReboot } from '../../specs/reboot.ts';
+import { asksToPrepare, asksForReboot } from '../../specs/nodes/reboot.ts';
 import { earlierAttempts } from '../../orchestrator/restart/policy.ts';
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import type { StoreEvent } from '../../store/events.ts';
@@ -15,7 +15,7 @@ import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { stopTimeoutOf, wasStopped } from '../../stacks/rules/stopped.ts';
 import { isStopped } from '../../store/replicas.ts';
-import { isStoppedForReboot } from '../../specs/exits.ts';
+import { isStoppedForReboot } from '../../specs/tasks/exits.ts';
 import { isLive } from '../../store/task-state.ts';
 import { isSuspended } from '../../lifecycle/course.ts';
 

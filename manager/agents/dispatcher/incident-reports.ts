@@ -1,7 +1,7 @@
 // Stores the crashes, restarts and kills that a node reports, and folds their loops.
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
-import { withoutTaskPrefix } from '../../../common/pure/older-texts.ts';
+import { withoutTaskPrefix } from '../../../common/pure/cluster/older-texts.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
   newTaskIncident,
@@ -19,7 +19,7 @@ import {
 import { storedNumber } from '../../reports/timeline/incident-bounds.ts';
 import { nodeNameOf, taskName } from '../../reports/timeline/names.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
-import { slotTasks } from '../../specs/succession.ts';
+import { slotTasks } from '../../specs/tasks/succession.ts';
 import { createOp, homeOf, putOp } from '../../store/ops.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { incidentKeys } from '../../store/tables/incidents.ts';

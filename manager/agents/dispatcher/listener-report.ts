@@ -4,7 +4,7 @@ import {
   type HostListeners,
   type NodeStatus,
 } from '../../../proto/gen/objects.ts';
-import { hostListeners } from '../../specs/host-sharing.ts';
+import { hostListeners } from '../../specs/services/host-sharing.ts';
 import { compareText } from '../../store/order.ts';
 import type { StoreView } from '../../store/view.ts';
 

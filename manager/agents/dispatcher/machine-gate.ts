@@ -2,7 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { ServerCall } from '../../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
-import { machineError, olderMachineId } from '../../../common/pure/machine-verdict.ts';
+import { machineError, olderMachineId } from '../../../common/pure/cluster/machine-verdict.ts';
 import { newMachine, type Machine } from '../../../proto/gen/objects.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import type { NodeRow } from '../../store/rows.ts';

@@ -1,5 +1,8 @@
 // Decides which machine runs as a node, when a copy of its disk has given several the same identity.
-import { olderMachineId, type MachineRefusal } from '../../../common/pure/machine-verdict.ts';
+import {
+  olderMachineId,
+  type MachineRefusal,
+} from '../../../common/pure/cluster/machine-verdict.ts';
 import { newNodeMachines, NodeState } from '../../../proto/gen/objects.ts';
 import type { Machine, NodeMachines } from '../../../proto/gen/objects.ts';
 import { otherMachines } from '../../store/node-machines.ts';

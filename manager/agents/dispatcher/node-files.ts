@@ -1,4 +1,4 @@
-import { fileReferences } from '../../../common/pure/file-references.ts';
+import { fileReferences } from '../../../common/pure/docker/file-references.ts';
 import type { TaskId } from '../../../common/pure/ids.ts';
 import { newFileData, type FileData } from '../../../proto/gen/dispatcher.ts';
 import { Table, TaskState } from '../../../proto/gen/objects.ts';

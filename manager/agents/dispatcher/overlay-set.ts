@@ -1,6 +1,6 @@
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { asId, type ServiceId } from '../../../common/pure/ids.ts';
-import { ComposeLabel, linksLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel, linksLabel } from '../../../common/pure/labels/labels.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
 import {
   newEndpointSet,
@@ -11,10 +11,10 @@ import type { EndpointSet, NetworkMember, ServiceNetwork } from '../../../proto/
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { EndpointMode } from '../../../proto/gen/specs.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
-import { balancingOf } from '../../specs/balancing-labels.ts';
-import { hasBehaviour } from '../../specs/behaviours.ts';
-import { awaitsRestart } from '../../specs/exits.ts';
-import { shownSlot } from '../../specs/job.ts';
+import { balancingOf } from '../../specs/ports/balancing-labels.ts';
+import { hasBehaviour } from '../../specs/services/behaviours.ts';
+import { awaitsRestart } from '../../specs/tasks/exits.ts';
+import { shownSlot } from '../../specs/services/job.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { AttachmentRow } from '../../store/tables/attachments.ts';
@@ -22,7 +22,7 @@ import { isPlaced, isTerminal, shownState } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { defaultHostname } from './slot-identity.ts';
 import { endpointSetOf } from './endpoint-set.ts';
-import { hasHealthCheck, isWell } from '../../specs/serving.ts';
+import { hasHealthCheck, isWell } from '../../specs/tasks/serving.ts';
 import { returnOf } from '../../stacks/rules/data-hold.ts';
 import { backendsAmong, presenceOf, presenceOn } from './presence.ts';
 

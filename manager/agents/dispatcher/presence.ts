@@ -2,7 +2,7 @@
 import { Presence } from '../../../proto/gen/dispatcher.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
-import { servesTraffic } from '../../specs/serving.ts';
+import { servesTraffic } from '../../specs/tasks/serving.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

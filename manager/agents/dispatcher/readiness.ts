@@ -13,20 +13,20 @@ import { networkGuests } from '../../stacks/plan/rules/network-guests.ts';
 import { activeRelease, stackOf } from '../../stacks/rules/stack.ts';
 import { returnOf } from '../../stacks/rules/data-hold.ts';
 import { isDeployed } from '../../stacks/rules/deployed.ts';
-import { obstacleCauses, publishedTargets, servedTargets } from '../../specs/readiness.ts';
-import { isSameVersion, routePorts } from '../../specs/same-container.ts';
+import { obstacleCauses, publishedTargets, servedTargets } from '../../specs/tasks/readiness.ts';
+import { isSameVersion, routePorts } from '../../specs/tasks/same-container.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { servesTraffic } from '../../specs/serving.ts';
-import { sharesOf, sharedServices } from '../../specs/shares.ts';
+import { servesTraffic } from '../../specs/tasks/serving.ts';
+import { sharesOf, sharedServices } from '../../specs/services/shares.ts';
 import { isHealthAwaited } from './sharing.ts';
 import { mayMigrate } from '../../lifecycle/tie.ts';
 import { awaitedProbes } from '../../stacks/release/rules/route-probes.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { nodeLocalNetworks } from '../../allocator/attachments.ts';
-import { predefinedNetworkIds } from '../../../common/pure/network-kinds.ts';
+import { predefinedNetworkIds } from '../../../common/pure/net/network-kinds.ts';
 
 export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChecks | undefined {
   const { spec } = task.revision;

@@ -1,6 +1,6 @@
 import { newRequestDrain, type RequestDrain } from '../../../proto/gen/dispatcher.ts';
 import { TaskState, newTcpPort } from '../../../proto/gen/objects.ts';
-import { servesTraffic } from '../../specs/serving.ts';
+import { servesTraffic } from '../../specs/tasks/serving.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
@@ -8,9 +8,9 @@ import type { StoreView } from '../../store/view.ts';
 import { addressOn, ingressId } from './endpoint-set.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import type { HttpRoute } from '../../../proto/gen/specs.ts';
-import { routeOwner, longestTimeoutMs } from '../../specs/routes.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
-import { routePorts } from '../../specs/same-container.ts';
+import { routeOwner, longestTimeoutMs } from '../../specs/routes/routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { routePorts } from '../../specs/tasks/same-container.ts';
 
 /**
  * Lets a routed task that is to stop finish its requests beyond its grace period, if no replacement waits for it. A stop that Shoal has chosen

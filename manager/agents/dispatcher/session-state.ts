@@ -1,4 +1,4 @@
-import { certificateValidityMs } from '../../../common/pure/certificate-policy.ts';
+import { certificateValidityMs } from '../../../common/pure/cluster/certificate-policy.ts';
 import { newCertificatePolicy, newManagerAddress } from '../../../proto/gen/dispatcher.ts';
 import type { SessionMessage } from '../../../proto/gen/dispatcher.ts';
 import { newNode } from '../../../proto/gen/objects.ts';

@@ -1,7 +1,7 @@
 // Sends a slot's host name and image volumes to its task's node, and records what the node finds.
 import { isAnonymousName, volumeNameAt } from '../../../common/pure/volumes/image-volumes.ts';
-import { equalBytes } from '../../../common/pure/bytes.ts';
-import { disposableLabel } from '../../../common/pure/labels.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
+import { disposableLabel } from '../../../common/pure/labels/labels.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import {
   newAssignedIdentity,
@@ -33,7 +33,7 @@ import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { sharesOf } from '../../specs/shares.ts';
+import { sharesOf } from '../../specs/services/shares.ts';
 import { tasksBorrowingFrom, firstHomes } from '../../volumes/rules/assigned.ts';
 
 /** Bounds of what a node can make the managers store for a slot. */

@@ -4,9 +4,9 @@ import { newStartOrder, type StartOrder } from '../../../proto/gen/dispatcher.ts
 import { Table } from '../../../proto/gen/objects.ts';
 import { appliedReleases, runtimeDependencies } from '../../stacks/rules/compose-dependencies.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
-import { wasInterrupted } from '../../specs/exits.ts';
-import { endedByItself } from '../../specs/serving.ts';
-import { predecessorOf } from '../../specs/succession.ts';
+import { wasInterrupted } from '../../specs/tasks/exits.ts';
+import { endedByItself } from '../../specs/tasks/serving.ts';
+import { predecessorOf } from '../../specs/tasks/succession.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { TaskRow } from '../../store/rows.ts';

@@ -1,6 +1,6 @@
-import { knownCode } from '../../specs/task-code.ts';
-import { equalBytes } from '../../../common/pure/bytes.ts';
-import { reportedMessage } from '../../../common/pure/health-note.ts';
+import { knownCode } from '../../specs/tasks/task-code.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
+import { reportedMessage } from '../../../common/pure/docker/health-note.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
@@ -17,7 +17,7 @@ import { homeOf, putOp } from '../../store/ops.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { exitTimesMax } from '../../../common/pure/restart-rules.ts';
+import { exitTimesMax } from '../../../common/pure/docker/restart-rules.ts';
 import { storedReadiness } from './readiness.ts';
 import { storedListeners } from './listener-report.ts';
 import { storedStandby } from './standby-report.ts';

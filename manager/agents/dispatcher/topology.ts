@@ -1,6 +1,6 @@
-import { equalBytes } from '../../../common/pure/bytes.ts';
-import { isWireGuardKey } from '../../../common/pure/data-plane.ts';
-import { firstAddress, formatCidr, parseCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
+import { isWireGuardKey } from '../../../common/pure/net/data-plane.ts';
+import { firstAddress, formatCidr, parseCidr, parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import { newPeer, newTopology } from '../../../proto/gen/dispatcher.ts';
 import type { Peer, Topology } from '../../../proto/gen/dispatcher.ts';
 import {
@@ -9,16 +9,16 @@ import {
   NodeAvailability,
   type RouteSettings,
 } from '../../../proto/gen/specs.ts';
-import { dataPathPortOf, meshOf } from '../../specs/mesh.ts';
-import { floatingGroups } from '../../specs/floating.ts';
-import { routeSettingsOf } from '../../specs/routes.ts';
+import { dataPathPortOf, meshOf } from '../../specs/nodes/mesh.ts';
+import { floatingGroups } from '../../specs/nodes/floating.ts';
+import { routeSettingsOf } from '../../specs/routes/routes.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNetworkOf } from './assignment.ts';
-import { provesPaths } from '../../specs/paths.ts';
-import { deployTokens, hostAddresses } from '../../specs/host-sharing.ts';
+import { provesPaths } from '../../specs/nodes/paths.ts';
+import { deployTokens, hostAddresses } from '../../specs/services/host-sharing.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { forLastRelease } from '../../../common/pure/last-release.ts';
+import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
 
 /** Addresses of a node, besides its data path address, that are sent to the other nodes. */
 const maxPeerAddresses = 8;

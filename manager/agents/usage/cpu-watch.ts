@@ -6,7 +6,7 @@ import { usageReportsClient } from '../../../proto/rpc/usage.ts';
 import type { CpuReading } from '../../orchestrator/scale/loads.ts';
 import { steadyWindowMs } from '../../orchestrator/scale/policy.ts';
 import { StartUps } from '../../orchestrator/scale/start-up.ts';
-import { upSinceMs } from '../../specs/exits.ts';
+import { upSinceMs } from '../../specs/tasks/exits.ts';
 import { isUp } from '../../store/task-state.ts';
 import { noTaskVersion, type TrafficView } from '../../traffic/traffic-view.ts';
 import { pollServices, usageReportMs, type ServicePollParts } from './service-poll.ts';

@@ -13,7 +13,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { putJob, withRunsReplaced } from '../../orchestrator/job/runs.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
+import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { backupDamaged } from '../../store/backup.ts';
 import { putRestore, clusterRestore } from '../../store/cluster-restore.ts';
 import { createOp, deleteOp, giveBack, homeOf, putOp, take } from '../../store/ops.ts';

@@ -1,9 +1,9 @@
 // What `shoal restore --from` shows before it changes anything.
-import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { belongsToSystem } from '../../../common/pure/volumes/system-paths.ts';
 import { showsHost } from '../../../common/pure/volumes/volume-options.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { MountType, NodeRole, type Mount } from '../../../proto/gen/specs.ts';
@@ -21,7 +21,7 @@ import { isRestorable, restoreGap } from '../rules/unrestored.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
 import { describeContent } from '../cluster/rules/contents.ts';
 import { activeRelease, releaseTitle } from '../../stacks/rules/stack.ts';
-import { whyNotRehearsed } from '../../specs/rehearsal-mounts.ts';
+import { whyNotRehearsed } from '../../specs/services/rehearsal-mounts.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { counted, listed } from '../../reports/timeline/names.ts';

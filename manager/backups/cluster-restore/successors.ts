@@ -1,8 +1,12 @@
 // Which new node takes the place of each lost one.
-import { keepVolumesLabel, rebootLabel, replacesLabel } from '../../../common/pure/labels.ts';
+import {
+  keepVolumesLabel,
+  rebootLabel,
+  replacesLabel,
+} from '../../../common/pure/labels/labels.ts';
 import { NodeAvailability, NodeRole, type NodeSpec } from '../../../proto/gen/specs.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { replacedBy } from '../../specs/constraint.ts';
+import { replacedBy } from '../../specs/nodes/constraint.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
 

@@ -1,6 +1,6 @@
 import { backupStream } from '../../../common/ports/backup-stream.ts';
 import type { ByteStream, StreamOpener } from '../../../common/ports/streams.ts';
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { piecesOf } from '../../../proto/streams/join.ts';
 import {

@@ -1,5 +1,5 @@
 import type { LocationRequest } from '../../../proto/ports/node-control.ts';
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { refused, refuseInput } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { withoutRcloneValues } from '../../../common/pure/backups/rclone-parameters.ts';
@@ -10,7 +10,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
 import { formatRetention, parseRetention } from '../rules/retention.ts';
-import { cleanPattern } from '../../specs/cron-labels.ts';
+import { cleanPattern } from '../../specs/services/cron-labels.ts';
 import { patternProblem } from '../../controlapi/validate/cron.ts';
 import type { BackupStorage } from './repositories.ts';
 

@@ -1,6 +1,6 @@
 // Which volumes the repository's default schedule covers, and when data gets its first backup.
-import type { Calendar } from '../../../common/pure/calendar.ts';
-import { BackupLabel } from '../../../common/pure/labels.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
+import { BackupLabel } from '../../../common/pure/labels/labels.ts';
 import { belongsToSystem } from '../../../common/pure/volumes/system-paths.ts';
 import {
   Table,

@@ -1,5 +1,5 @@
 // What is damaged in the backups, and what users can do about it.
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { BackupChecks, CheckedRepository } from '../../../proto/gen/objects.ts';
 import { checkedRepository, isDamaged, isLatestDamaged } from './backup-checks.ts';
 import { backupRepository, clusterTarget } from './backups.ts';

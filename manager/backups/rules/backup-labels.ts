@@ -1,6 +1,6 @@
-import { BackupLabel, dumpPathsLabel, isAllowedWord } from '../../../common/pure/labels.ts';
+import { BackupLabel, dumpPathsLabel, isAllowedWord } from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { cleanPattern } from '../../specs/cron-labels.ts';
+import { cleanPattern } from '../../specs/services/cron-labels.ts';
 import { parseRetention, type Retention } from './retention.ts';
 
 export type BackupMode = 'pause' | 'stop' | 'command';

@@ -1,7 +1,7 @@
 import { backoffMs } from '../../../common/pure/backoff.ts';
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import type { ShoalError } from '../../../common/pure/errors.ts';
-import { BackupLabel } from '../../../common/pure/labels.ts';
+import { BackupLabel } from '../../../common/pure/labels/labels.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import {

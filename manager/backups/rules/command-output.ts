@@ -1,7 +1,7 @@
 // The standard error of a backup or load command is stored apart from the error that quotes it.
 import type { ErrorFields } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { splitCommandOutput } from '../../../common/pure/older-texts.ts';
+import { splitCommandOutput } from '../../../common/pure/cluster/older-texts.ts';
 
 interface StoredError {
   readonly error: string;

@@ -5,7 +5,7 @@ import {
   databaseOfImage,
 } from '../../../common/pure/volumes/databases.ts';
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
-import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels.ts';
+import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupLabel } from './backup-labels.ts';

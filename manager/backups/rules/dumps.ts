@@ -1,6 +1,6 @@
 // The outputs of backup commands that the restore of the cluster has yet to load.
-import { BackupLabel } from '../../../common/pure/labels.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { BackupLabel } from '../../../common/pure/labels/labels.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { DumpLoad, RestoredVolume } from '../../../proto/gen/objects.ts';
 import { clusterRestore } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';

@@ -1,5 +1,5 @@
 // Which cluster may write to a backup location. A cluster stores a claim there before its first write, and the highest claim counts.
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { compareText } from '../../store/order.ts';

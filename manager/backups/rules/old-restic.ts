@@ -1,4 +1,4 @@
-import { isOlder } from '../../../common/pure/host-programs.ts';
+import { isOlder } from '../../../common/pure/host/host-programs.ts';
 import type { ResticRepository } from '../../../proto/gen/backups.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

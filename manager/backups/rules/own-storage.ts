@@ -6,8 +6,8 @@ import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupRepository, type Taken } from './backups.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { hasAddress } from '../../specs/paths.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { hasAddress } from '../../specs/nodes/paths.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 
 const hostLengthMax = 253;
 

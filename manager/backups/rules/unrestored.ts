@@ -1,6 +1,6 @@
 // Volumes whose home was lost with the cluster that this one was restored from.
 import { asId } from '../../../common/pure/ids.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { RestoreStage, type RestoredVolume } from '../../../proto/gen/objects.ts';
 import { clusterRestore, isRestoring } from '../../store/cluster-restore.ts';
 import type { NodeRow } from '../../store/rows.ts';

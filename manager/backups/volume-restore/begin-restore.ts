@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { invalid, isShoalError, refused } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { newBackupSuccess } from '../../../proto/gen/objects.ts';

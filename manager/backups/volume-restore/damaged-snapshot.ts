@@ -1,5 +1,5 @@
 import { refused } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { isSnapshotDamaged } from '../rules/backup-checks.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';

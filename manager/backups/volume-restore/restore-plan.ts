@@ -1,6 +1,6 @@
 import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/backups/snapshot-id.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {

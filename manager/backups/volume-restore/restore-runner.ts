@@ -1,6 +1,6 @@
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { newRestoreVolumeJob, type RestoreVolumeJob } from '../../../proto/gen/backups.ts';
 import { VolumeOperationState, type VolumeOperation, Table } from '../../../proto/gen/objects.ts';

@@ -1,7 +1,7 @@
 // Brings back the content that a restore has replaced.
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { UndoRequest, UndoResponse } from '../../../proto/http/volume-restores.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import { rollbackNotes } from '../../stacks/rollback/rules/data-rollback.ts';
@@ -13,7 +13,7 @@ import { checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
 import { surveyVolume, type VolumeParts } from '../../volumes/api/survey.ts';
 import type { StoreView } from '../../store/view.ts';
 import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { wayBack } from '../../stacks/checkpoints/rules/advice.ts';
 
 /** Implements `VolumeApi.undoRestore`. */

@@ -5,7 +5,7 @@ import type {
   Download,
   SnapshotPath,
 } from '../../../proto/ports/volume-backup-api.ts';
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';

@@ -1,5 +1,5 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 
 /** The earlier snapshots with the same kind of content. `snapshots` and the result are oldest first. */

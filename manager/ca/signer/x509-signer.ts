@@ -9,7 +9,7 @@ import { isIP } from 'node:net';
 
 import * as x509 from '@peculiar/x509';
 
-import { equalBytes } from '../../../common/pure/bytes.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import type {
   CertificateSigner,
   CertificateTemplate,

@@ -5,7 +5,7 @@ import {
   createSecretKey,
   type KeyObject,
 } from 'node:crypto';
-import { freeBytes } from '../../../common/pure/bytes.ts';
+import { freeBytes } from '../../../common/pure/text/bytes.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import {
   type Digest,

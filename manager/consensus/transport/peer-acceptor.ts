@@ -5,7 +5,7 @@ import {
   type QuotaRefusal,
 } from '../../../common/platform/grpc/connection-quota.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { nodeAddress } from '../../../common/pure/node-address.ts';
+import { nodeAddress } from '../../../common/pure/net/node-address.ts';
 
 /**
  * Incoming peer connections, in total and per address. A peer uses one for Raft messages and one

@@ -26,7 +26,7 @@ import { PeerAcceptor } from './peer-acceptor.ts';
 import { raftChannelOptions, raftService } from './raft-service.ts';
 import { refusalStatus, type StreamRefusal } from './refusal.ts';
 import { peerPieceMs } from './limits.ts';
-import { olderMachineId } from '../../../common/pure/machine-verdict.ts';
+import { olderMachineId } from '../../../common/pure/cluster/machine-verdict.ts';
 import type { PeerAddress } from '../port.ts';
 
 /** How long a connecting peer has to send its first message. */

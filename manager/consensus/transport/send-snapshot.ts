@@ -1,6 +1,6 @@
 import type { ChannelCredentials, ClientWritableStream } from '@grpc/grpc-js';
 import { openClient } from '../../../common/platform/grpc/open-client.ts';
-import { freeBytes } from '../../../common/pure/bytes.ts';
+import { freeBytes } from '../../../common/pure/text/bytes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';

@@ -6,7 +6,7 @@ import {
   type NodeCredentials,
 } from '../../../common/platform/tls/credentials.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { addressOfPlace, isNodePlace } from '../../../common/pure/node-address.ts';
+import { addressOfPlace, isNodePlace } from '../../../common/pure/net/node-address.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { newPeerHello, type PeerHello } from '../../../proto/gen/raft.ts';
 import type { Message } from '../../raft/message.ts';

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 
-import { crc16 } from '../../../common/pure/crc16.ts';
+import { crc16 } from '../../../common/pure/text/crc16.ts';
 import { nonceBytes, tagBytes } from './cipher.ts';
 import { alignUp, readU64, viewOf, writeU64 } from './numbers.ts';
 

@@ -1,4 +1,4 @@
-import { equalBytes } from '../../../common/pure/bytes.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import type { Entry } from '../../raft/entry.ts';
 import type { HardState } from '../../raft/snapshot.ts';
 import type { LogIdentity, LogRecord, SnapshotMark } from './record.ts';

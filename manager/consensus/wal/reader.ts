@@ -1,4 +1,4 @@
-import { equalBytes } from '../../../common/pure/bytes.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { Disk, DiskFile } from '../../../common/ports/disk.ts';
 import type { LogCipher } from './cipher.ts';

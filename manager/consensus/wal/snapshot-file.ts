@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 
-import { concatBytes, equalBytes, freeBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes, equalBytes, freeBytes } from '../../../common/pure/text/bytes.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { Disk, DiskFile } from '../../../common/ports/disk.ts';
 import {

@@ -1,7 +1,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { formatIpv4, parseCidr, parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
+import { formatIpv4, parseCidr, parseIpv4, subnetContains } from '../../../common/pure/net/ipv4.ts';
 import {
   newAddressCheck,
   newCheckAddressRequest,
@@ -25,14 +25,14 @@ import {
   floatingReport,
   hostModeAddresses,
   hostModeRefusal,
-} from '../../specs/floating.ts';
+} from '../../specs/nodes/floating.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSpecChange, requireCluster } from './cluster.ts';
 import { deadlines } from '../../deadlines.ts';
-import { hasAddress } from '../../specs/paths.ts';
+import { hasAddress } from '../../specs/nodes/paths.ts';
 import { freshView } from '../fresh-view.ts';
 
 /** Each address costs every node one keepalived. */

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { ClusterRotations } from '../../../proto/ports/cluster-api.ts';
 import type { Entropy } from '../../../common/ports/entropy.ts';
-import { equalBytes } from '../../../common/pure/bytes.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ClusterSpec } from '../../../proto/gen/specs.ts';
 import type { IssuingState } from '../../ca/issuing.ts';

@@ -5,10 +5,10 @@ import { putOp, readOf } from '../../store/ops.ts';
 import type { ClusterRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';
-import { formerHeartbeatLabel } from '../../../common/pure/cluster-lock.ts';
+import { formerHeartbeatLabel } from '../../../common/pure/cluster/cluster-lock.ts';
 import { checkNewLabels } from '../validate/new-labels.ts';
 import { checkClusterSpec } from '../validate/cluster-spec.ts';
-import { checkClusterName } from '../../../common/pure/cluster-name.ts';
+import { checkClusterName } from '../../../common/pure/cluster/cluster-name.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 
 /**

@@ -7,7 +7,7 @@ import { obstacleOf, summarize } from '../../mesh/obstacles.ts';
 import { isTest, meshWrite, participants, turn } from '../../mesh/stages.ts';
 import { encryptionStatus } from '../../mesh/status.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
-import { meshOf } from '../../specs/mesh.ts';
+import { meshOf } from '../../specs/nodes/mesh.ts';
 import type { StoreView } from '../../store/view.ts';
 import { requireCluster } from './cluster.ts';
 

@@ -9,7 +9,7 @@ import {
   type ServiceLifecycle,
 } from '../../../proto/gen/objects.ts';
 import { nodeAvailabilityName, NodeRole } from '../../../proto/gen/specs.ts';
-import { reportedCode } from '../../specs/task-code.ts';
+import { reportedCode } from '../../specs/tasks/task-code.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';

@@ -14,7 +14,7 @@ import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal, taskError, shownState, isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { taskName } from '../../reports/timeline/names.ts';
-import { isStoppedForReboot } from '../../specs/exits.ts';
+import { isStoppedForReboot } from '../../specs/tasks/exits.ts';
 import { isDown } from '../../store/node-status.ts';
 import { drainObstacle } from '../../reports/explain/drain-wait.ts';
 import { courseOf } from '../../lifecycle/course.ts';

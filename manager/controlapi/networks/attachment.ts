@@ -1,8 +1,8 @@
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
-import { firstAddress, lastAddress, parseCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { firstAddress, lastAddress, parseCidr, parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
 import type { AttachRequest, NodeAttachment } from '../../../proto/gen/attachments.ts';
 import type { Claim, Op, Read } from '../../../proto/gen/changeset.ts';
 import { newAttachment, newTaskAddress, Table } from '../../../proto/gen/objects.ts';

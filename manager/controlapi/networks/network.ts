@@ -1,6 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { NetworkId } from '../../../common/pure/ids.ts';
-import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
+import { isOverlay, isPredefinedNetwork } from '../../../common/pure/net/network-kinds.ts';
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, newNetwork, Table, type NetworkAllocation } from '../../../proto/gen/objects.ts';
 import type { NetworkSpec } from '../../../proto/gen/specs.ts';

@@ -1,5 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { olderMachineId } from '../../../common/pure/machine-verdict.ts';
+import { olderMachineId } from '../../../common/pure/cluster/machine-verdict.ts';
 import { newMachine, newNodeMachines } from '../../../proto/gen/objects.ts';
 import type { Machine, NodeMachines } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';

@@ -1,8 +1,8 @@
-import { checkDiskThreshold } from '../../../common/pure/disk-threshold.ts';
+import { checkDiskThreshold } from '../../../common/pure/host/disk-threshold.ts';
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import type { Filters } from '../../../proto/ports/cluster-api.ts';
-import { diskThresholdLabel, keepVolumesLabel } from '../../../common/pure/labels.ts';
+import { diskThresholdLabel, keepVolumesLabel } from '../../../common/pure/labels/labels.ts';
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';

@@ -1,7 +1,7 @@
 // A node that joins again gets a new id, and its old entry stays until an admin removes it. A node chooses its own
 // hostname, so a shared name never passes labels to the newcomer and never removes an entry.
 import { refused } from '../../../common/pure/errors.ts';
-import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels.ts';
+import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { copyOn } from '../../volumes/rules/copies.ts';

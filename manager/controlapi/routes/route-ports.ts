@@ -2,21 +2,21 @@
 // the later one is refused and computed again: the change that opens a port requires its claim to be free and rewrites the allocation of
 // the ingress network, whose version the change that publishes the port reads.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { labelError, RouteLabel } from '../../../common/pure/labels.ts';
+import { labelError, RouteLabel } from '../../../common/pure/labels/labels.ts';
 import type { Claim, Read } from '../../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import { PortProtocol, type RouteSettings, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { ingressNetwork } from '../../allocator/attachments.ts';
 import { portSpace } from '../../allocator/spaces.ts';
 import { giveBack, readOf, take } from '../../store/ops.ts';
-import { routeSettingsOf, portsOfRoutes } from '../../specs/routes.ts';
+import { routeSettingsOf, portsOfRoutes } from '../../specs/routes/routes.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { touchNetwork } from '../services/networks.ts';
 import type { SpecChange } from '../services/ports.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { whyPairPort } from '../../standby/rules/begin.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 
 /** The parts of a change set that protect it against concurrent changes. */
 export type Guard = Pick<Change<unknown>, 'reads' | 'claims' | 'ops'>;

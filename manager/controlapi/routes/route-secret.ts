@@ -1,14 +1,14 @@
 // The checks of `shoal.http.tls=secret:NAME` and `shoal.http.auth=secret:NAME`.
-import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.ts';
+import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { SecretCertificates } from '../../https/secret-certificate.ts';
-import { routeLabelsOf } from '../../specs/route-labels.ts';
-import { parseUserList } from '../../specs/user-list.ts';
+import { routeLabelsOf } from '../../specs/routes/route-labels.ts';
+import { parseUserList } from '../../specs/routes/user-list.ts';
 import type { StoreView } from '../../store/view.ts';
 import { keepsLabels } from '../validate/dormant-labels.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
-import { routeLabel } from '../../../common/pure/route-names.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { routeLabel } from '../../../common/pure/routes/route-names.ts';
 
 /**
  * Records the ids of the secrets that a route names, which keeps them from being removed.

@@ -1,7 +1,7 @@
 import { refuseInput } from '../../../common/pure/errors.ts';
-import { predefinedNetworkIds } from '../../../common/pure/network-kinds.ts';
+import { predefinedNetworkIds } from '../../../common/pure/net/network-kinds.ts';
 import { attachmentsOf } from '../../allocator/attachments.ts';
-import { routeSettingsOf } from '../../specs/routes.ts';
+import { routeSettingsOf } from '../../specs/routes/routes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../services/service.ts';
 

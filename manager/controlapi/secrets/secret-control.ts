@@ -1,6 +1,6 @@
 import type { Filters, RequestContext, RowList } from '../../../proto/ports/cluster-api.ts';
 import type { SecretApi, SecretInput, SecretView } from '../../../proto/ports/secret-api.ts';
-import type { FileKind } from '../../../common/pure/file-references.ts';
+import type { FileKind } from '../../../common/pure/docker/file-references.ts';
 import type { SecretRow } from '../../store/tables/secrets.ts';
 import { ViewList } from '../row-list.ts';
 import {

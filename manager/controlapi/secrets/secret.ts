@@ -1,8 +1,12 @@
 import type { Filters } from '../../../proto/ports/cluster-api.ts';
 import type { SecretInput } from '../../../proto/ports/secret-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { fileKinds, fileReferences, type FileKind } from '../../../common/pure/file-references.ts';
-import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.ts';
+import {
+  fileKinds,
+  fileReferences,
+  type FileKind,
+} from '../../../common/pure/docker/file-references.ts';
+import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels/labels.ts';
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, newSecret, newSecretContent, Table } from '../../../proto/gen/objects.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -16,8 +20,8 @@ import { lookUp } from '../lookup.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { referenceField } from '../validate/file-references.ts';
 import { checkSecret, checkSecretSize } from '../validate/secret.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
-import { routeLabel } from '../../../common/pure/route-names.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { routeLabel } from '../../../common/pure/routes/route-names.ts';
 
 const tables = { secret: Table.secrets, config: Table.configs } as const;
 const buckets = { secret: secretBucket, config: configBucket } as const;

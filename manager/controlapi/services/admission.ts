@@ -1,4 +1,4 @@
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceId } from '../../../common/pure/ids.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -12,12 +12,12 @@ import { checkRouteSecret } from '../routes/route-secret.ts';
 import { secretReads } from '../secrets/secret.ts';
 import { withBackups } from './backups.ts';
 import { withBehaviours } from './behaviours.ts';
-import { keptGuardNames } from '../../specs/lost-guards.ts';
+import { keptGuardNames } from '../../specs/routes/lost-guards.ts';
 import { checkContainersKept } from './container-data.ts';
 import { resolveFixedVips } from './fixed-vips.ts';
 import { checkNoFork } from './forks.ts';
 import { checkImageTrusted, isPushed, withPushedImage } from './image.ts';
-import { dormantLabelsOf } from '../../specs/label-sets.ts';
+import { dormantLabelsOf } from '../../specs/services/label-sets.ts';
 import { dormantLabelWarning, withoutDormantLabels } from '../validate/dormant-labels.ts';
 import { privatePortWarnings, serviceLabelWarnings, withHostOptions } from './labels.ts';
 import { resolveNetworks } from './networks.ts';
@@ -52,7 +52,7 @@ import { admitStandbys } from './standbys.ts';
 import { admitData } from './data.ts';
 import { withIsolation } from './isolation.ts';
 import { forcedPinWarnings, unpinOps } from '../../images/rules/image-pin.ts';
-import { keepingPortsClosed } from '../../specs/private-ports.ts';
+import { keepingPortsClosed } from '../../specs/ports/private-ports.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =

@@ -1,8 +1,8 @@
 import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
-import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels.ts';
+import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { backupLabel, backupSettingsOf } from '../../backups/rules/backup-labels.ts';
 import { backupRepository, promisedRetention, storedBackups } from '../../backups/rules/backups.ts';

@@ -1,7 +1,11 @@
-import { ComposeLabel, isAllowedWord, labelValueError } from '../../../common/pure/labels.ts';
+import {
+  ComposeLabel,
+  isAllowedWord,
+  labelValueError,
+} from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';
-import { behaviourLabels } from '../../specs/label-sets.ts';
+import { behaviourLabels } from '../../specs/services/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
 import { withPortAddresses } from './port-addresses.ts';
 

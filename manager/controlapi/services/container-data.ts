@@ -2,7 +2,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { UpdateState } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
+import { isSameVersion } from '../../specs/tasks/same-container.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

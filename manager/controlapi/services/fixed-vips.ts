@@ -5,13 +5,13 @@ import {
   lastAddress,
   parseCidr,
   parseIpv4,
-} from '../../../common/pure/ipv4.ts';
-import { ComposeLabel, labelError, labelValueError } from '../../../common/pure/labels.ts';
-import { isOverlay } from '../../../common/pure/network-kinds.ts';
+} from '../../../common/pure/net/ipv4.ts';
+import { ComposeLabel, labelError, labelValueError } from '../../../common/pure/labels/labels.ts';
+import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
 import type { Claim } from '../../../proto/gen/changeset.ts';
 import { EndpointMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { addressSpace } from '../../allocator/spaces.ts';
-import { behaviourEntries } from '../../specs/behaviours.ts';
+import { behaviourEntries } from '../../specs/services/behaviours.ts';
 import { take } from '../../store/ops.ts';
 import type { NetworkRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

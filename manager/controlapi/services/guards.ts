@@ -1,16 +1,16 @@
 // Keeps a change of a single service from opening guarded pages. Docker's clients cannot answer a question.
-import { labelError, OpenLabel } from '../../../common/pure/labels.ts';
-import { routeLabel } from '../../../common/pure/route-names.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { labelError, OpenLabel } from '../../../common/pure/labels/labels.ts';
+import { routeLabel } from '../../../common/pure/routes/route-names.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { Change } from '../../proposer/submit.ts';
-import { isOpenOnPurpose } from '../../specs/access-guards.ts';
-import { bypassesOf } from '../../specs/guard-bypasses.ts';
+import { isOpenOnPurpose } from '../../specs/routes/access-guards.ts';
+import { bypassesOf } from '../../specs/routes/guard-bypasses.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
-import { withGuardsOf } from '../../specs/kept-guards.ts';
-import { lostGuardsText, opens, successions } from '../../specs/lost-guards.ts';
-import { routeClaims } from '../../specs/routes.ts';
+import { withGuardsOf } from '../../specs/routes/kept-guards.ts';
+import { lostGuardsText, opens, successions } from '../../specs/routes/lost-guards.ts';
+import { routeClaims } from '../../specs/routes/routes.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { putOp, readOf } from '../../store/ops.ts';

@@ -12,7 +12,7 @@ import { isGranted, type StackScope } from '../../../common/pure/access/stack-sc
 import { storedSpecs } from '../../stacks/plan/rules/owners.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
 import { servicesOfStack, stackOf } from '../../stacks/rules/stack.ts';
-import { isOpenToOperators } from '../../specs/privileged.ts';
+import { isOpenToOperators } from '../../specs/services/privileged.ts';
 
 export function isPushed(spec: ServiceSpec): boolean {
   return spec.task?.container?.pushedImage === true;

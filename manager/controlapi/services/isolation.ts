@@ -1,16 +1,16 @@
 // Keeps the services of a stack of `--data-from` away from its source and from the outside.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
 import type { Mount, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { overlaps } from '../../stacks/data/rules/host-paths.ts';
 import { volumesOfStack } from '../../stacks/data/rules/stack-volumes.ts';
 import { servicesOfStack, shortName, stackOf } from '../../stacks/rules/stack.ts';
-import { sharedServices, sharesOf } from '../../specs/shares.ts';
+import { sharedServices, sharesOf } from '../../specs/services/shares.ts';
 import { copyOf, isBarred, isClosedCopy } from '../../stacks/rules/stack-copy.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { findNetwork } from '../networks/network.ts';
-import { hostsOf } from '../../../common/pure/service-routes.ts';
+import { hostsOf } from '../../../common/pure/routes/service-routes.ts';
 import { mountsOf } from '../../stacks/data/rules/data-record.ts';
 
 /** Sets `TaskSpec.isIsolated`. @throws ShoalError `invalidSpec` if the service could get around its stack's limits */

@@ -1,11 +1,11 @@
 import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
-import { scheduledJobWarning } from '../../../common/pure/label-warnings.ts';
+import { scheduledJobWarning } from '../../../common/pure/labels/label-warnings.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { JobTrigger, newServiceJob, type ServiceJob } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { putJob, readJob, withNewRun, withRunsReplaced } from '../../orchestrator/job/runs.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
-import { cronOf, isScheduled } from '../../specs/cron-labels.ts';
+import { cronOf, isScheduled } from '../../specs/services/cron-labels.ts';
 import { isActiveRun, isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { Change } from '../../proposer/submit.ts';

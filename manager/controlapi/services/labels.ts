@@ -1,15 +1,15 @@
-import { parseHostOptions } from '../../../common/pure/host-options.ts';
-import { ComposeLabel, RouteLabel, ScaleLabel } from '../../../common/pure/labels.ts';
-import { serviceLabelFaults } from '../../../common/pure/label-warnings.ts';
+import { parseHostOptions } from '../../../common/pure/labels/host-options.ts';
+import { ComposeLabel, RouteLabel, ScaleLabel } from '../../../common/pure/labels/labels.ts';
+import { serviceLabelFaults } from '../../../common/pure/labels/label-warnings.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { optionLabels } from '../../specs/label-sets.ts';
+import { optionLabels } from '../../specs/services/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
-import { routeLabel } from '../../../common/pure/route-names.ts';
-import { routeLabelsOf } from '../../specs/route-labels.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
-import { loopbackAddress } from '../../../common/pure/port-addresses.ts';
-import { portText, unnamedOpenPorts } from '../../specs/port-addresses.ts';
-import { whyPrivate } from '../../specs/private-ports.ts';
+import { routeLabel } from '../../../common/pure/routes/route-names.ts';
+import { routeLabelsOf } from '../../specs/routes/route-labels.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { loopbackAddress } from '../../../common/pure/net/port-addresses.ts';
+import { portText, unnamedOpenPorts } from '../../specs/ports/port-addresses.ts';
+import { whyPrivate } from '../../specs/ports/private-ports.ts';
 
 /**
  * Copies the `shoal.container.*` labels into the task spec, so that a changed label replaces the tasks and a rollback restores it.

@@ -1,6 +1,9 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { RouteLabel } from '../../../common/pure/labels.ts';
-import { isPredefinedNetwork, predefinedNetworkIds } from '../../../common/pure/network-kinds.ts';
+import { RouteLabel } from '../../../common/pure/labels/labels.ts';
+import {
+  isPredefinedNetwork,
+  predefinedNetworkIds,
+} from '../../../common/pure/net/network-kinds.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';

@@ -1,11 +1,11 @@
-import { ComposeLabel, labelValueError } from '../../../common/pure/labels.ts';
+import { ComposeLabel, labelValueError } from '../../../common/pure/labels/labels.ts';
 import {
   clusterOnly,
   everyAddress,
   parsePortAddress,
-} from '../../../common/pure/port-addresses.ts';
+} from '../../../common/pure/net/port-addresses.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { hasAddress } from '../../specs/paths.ts';
+import { hasAddress } from '../../specs/nodes/paths.ts';
 import {
   addressEntries,
   counterpartOf,
@@ -16,8 +16,8 @@ import {
   withAddressEntries,
   withAddresses,
   withBoundPorts,
-} from '../../specs/port-addresses.ts';
-import { hostModeAddresses, hostModeRefusal, isFloating } from '../../specs/floating.ts';
+} from '../../specs/ports/port-addresses.ts';
+import { hostModeAddresses, hostModeRefusal, isFloating } from '../../specs/nodes/floating.ts';
 import type { StoreView } from '../../store/view.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
 

@@ -1,14 +1,14 @@
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
-import { labelError, RolloutLabel, RouteLabel } from '../../../common/pure/labels.ts';
+import { labelError, RolloutLabel, RouteLabel } from '../../../common/pure/labels/labels.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import { PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isExclusive } from '../../volumes/rules/mounts.ts';
 import { hasImageVolumes } from '../../volumes/rules/slots.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
 import { promoted } from '../../orchestrator/update/canary.ts';
-import { openCanary } from '../../specs/open-canary.ts';
-import { parseRolloutLabels } from '../../specs/rollout-labels.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
+import { openCanary } from '../../specs/services/open-canary.ts';
+import { parseRolloutLabels } from '../../specs/services/rollout-labels.ts';
+import { isSameVersion } from '../../specs/tasks/same-container.ts';
 import { putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -1,4 +1,4 @@
-import { defaultHost } from '../../../common/pure/default-host.ts';
+import { defaultHost } from '../../../common/pure/routes/default-host.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import {
   LoginLabel,
@@ -6,32 +6,32 @@ import {
   labelError,
   ProbeLabel,
   RouteLabel,
-} from '../../../common/pure/labels.ts';
+} from '../../../common/pure/labels/labels.ts';
 import { UnnamedTls, type HttpRoute, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { checkWildcards } from '../../https/dns-zones.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { parseRoutes, routeLabelsOf } from '../../specs/route-labels.ts';
+import { parseRoutes, routeLabelsOf } from '../../specs/routes/route-labels.ts';
 import {
   servedRoutes,
   routeSettingsOf,
   commonHosts,
   routeClaims,
   routeOwner,
-} from '../../specs/routes.ts';
+} from '../../specs/routes/routes.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { guardPublishedPorts, guardRoutePorts, type Guard } from '../routes/route-ports.ts';
 import { withSecretId } from '../routes/route-secret.ts';
 import { keepsLabels } from '../validate/dormant-labels.ts';
 import type { SpecChange } from './ports.ts';
-import { checkProbeLabel } from '../../specs/route-probe.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
-import { routeLabel, labelsByRoute, inRoute } from '../../../common/pure/route-names.ts';
-import { checkRedirectLoops } from '../../specs/redirect-loops.ts';
-import { isKeptRoute } from '../../specs/kept-guards.ts';
+import { checkProbeLabel } from '../../specs/routes/route-probe.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { routeLabel, labelsByRoute, inRoute } from '../../../common/pure/routes/route-names.ts';
+import { checkRedirectLoops } from '../../specs/routes/redirect-loops.ts';
+import { isKeptRoute } from '../../specs/routes/kept-guards.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
-import { clearPasswordFault, withUnnamedTls } from '../../specs/unnamed-tls.ts';
-import { newLogins, loginService, loginFault } from '../../specs/forward-auth.ts';
+import { clearPasswordFault, withUnnamedTls } from '../../specs/routes/unnamed-tls.ts';
+import { newLogins, loginService, loginFault } from '../../specs/routes/forward-auth.ts';
 
 /**
  * Sets a spec's routes from its `shoal.http.*` labels.

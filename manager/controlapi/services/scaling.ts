@@ -4,12 +4,12 @@ import {
   RouteLabel,
   ScaleLabel,
   VolumeLabel,
-} from '../../../common/pure/labels.ts';
+} from '../../../common/pure/labels/labels.ts';
 import type { ScaleSettings, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { backupSettingsOf } from '../../backups/rules/backup-labels.ts';
 import { isExclusive, localMountsOf } from '../../volumes/rules/mounts.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
-import { parseScaleLabels } from '../../specs/scale-labels.ts';
+import { parseScaleLabels } from '../../specs/services/scale-labels.ts';
 import { replicasOf, withReplicas } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { keepsLabels } from '../validate/dormant-labels.ts';

@@ -4,7 +4,7 @@ import {
   newGroupSettings,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
-import { sharesOf } from '../../specs/shares.ts';
+import { sharesOf } from '../../specs/services/shares.ts';
 
 /** Makes a service that shares another's container a placement group, if only of one, so that it follows a target outside its project. */
 export function withShareLink(spec: ServiceSpec): ServiceSpec {

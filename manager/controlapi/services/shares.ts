@@ -1,13 +1,13 @@
 import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
-import { HostOptionLabel, labelError, ShareLabel } from '../../../common/pure/labels.ts';
-import { isTargetOf } from '../../../common/pure/share-targets.ts';
+import { HostOptionLabel, labelError, ShareLabel } from '../../../common/pure/labels/labels.ts';
+import { isTargetOf } from '../../../common/pure/docker/share-targets.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { isSameContainer } from '../../specs/same-container.ts';
-import { parseHooks, parseShares } from '../../specs/share-labels.ts';
-import { sharedServices, sharesOf } from '../../specs/shares.ts';
+import { isSameContainer } from '../../specs/tasks/same-container.ts';
+import { parseHooks, parseShares } from '../../specs/services/share-labels.ts';
+import { sharedServices, sharesOf } from '../../specs/services/shares.ts';
 import type { StoreView } from '../../store/view.ts';
 import { protectedMounts } from '../../volumes/rules/databases/borrowed-databases.ts';
-import { shareLabels } from '../../specs/label-sets.ts';
+import { shareLabels } from '../../specs/services/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
 
 /**

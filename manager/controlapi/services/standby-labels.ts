@@ -1,12 +1,12 @@
 // Reads the label `shoal.standby` from a spec's volume mounts.
-import { editDistance } from '../../../common/pure/edit-distance.ts';
-import { labelError, standbyLabel } from '../../../common/pure/labels.ts';
+import { editDistance } from '../../../common/pure/text/edit-distance.ts';
+import { labelError, standbyLabel } from '../../../common/pure/labels/labels.ts';
 import { parseStandbySize, standbySizeRule } from '../../../common/pure/standby/standby-size.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { gapText, mainUses, perNodeGap } from '../../standby/rules/wanted.ts';
-import { standbyLabels } from '../../specs/label-sets.ts';
+import { standbyLabels } from '../../specs/services/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
 import type { ShoalError } from '../../../common/pure/errors.ts';
 import { mountsOf } from '../../stacks/data/rules/data-record.ts';

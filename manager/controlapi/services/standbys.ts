@@ -1,13 +1,13 @@
 // Admits a spec that asks for a standby, or that mounts a volume which has one.
 import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
-import { ComposeLabel, standbyLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel, standbyLabel } from '../../../common/pure/labels/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isVisiblePreview } from '../../stacks/previews/rules/previews.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
-import { hasBehaviour } from '../../specs/behaviours.ts';
+import { hasBehaviour } from '../../specs/services/behaviours.ts';
 import type { StoreView } from '../../store/view.ts';
 import { offerPairs } from '../../standby/placement/pair-offer.ts';
 import { whyExcluded } from '../../standby/placement/pair-refusals.ts';

@@ -1,5 +1,5 @@
 import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
-import { filesLabel, labelError } from '../../../common/pure/labels.ts';
+import { filesLabel, labelError } from '../../../common/pure/labels/labels.ts';
 import {
   cleanTarget,
   parseTreeReferences,
@@ -9,7 +9,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import { MountType, newTreeMount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hashesOf } from '../../volumes/rules/file-trees.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { LabelSet } from '../../specs/label-sets.ts';
+import type { LabelSet } from '../../specs/services/label-sets.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
 
 const treeLabels: LabelSet = {

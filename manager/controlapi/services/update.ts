@@ -1,4 +1,4 @@
-import { equalBytes } from '../../../common/pure/bytes.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../../proto/gen/objects.ts';
@@ -6,14 +6,14 @@ import { encodeServiceSpec, newHttpRoute, newServiceSpec } from '../../../proto/
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { requestedRollback, silentStatus } from '../../orchestrator/update/update-status.ts';
-import { withOwnGuards } from '../../specs/kept-guards.ts';
-import { previousRevision } from '../../specs/previous-revision.ts';
+import { withOwnGuards } from '../../specs/routes/kept-guards.ts';
+import { previousRevision } from '../../specs/services/previous-revision.ts';
 import { deleteFacetOp, putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { putJob, readJob } from '../../orchestrator/job/runs.ts';
 import { jobAfterDeploy } from './job.ts';
 import type { SpecWrite } from './service.ts';
-import { routePorts } from '../../specs/same-container.ts';
+import { routePorts } from '../../specs/tasks/same-container.ts';
 
 /**
  * Replaces a service's spec. A new spec resets the update status, which resumes a paused update. A

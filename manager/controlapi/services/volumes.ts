@@ -1,4 +1,4 @@
-import { ScaleLabel } from '../../../common/pure/labels.ts';
+import { ScaleLabel } from '../../../common/pure/labels/labels.ts';
 import { newVolumeSettings, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { firstSlotOf, localMountsOf } from '../../volumes/rules/mounts.ts';
 import { pathsLabel, policyLabel } from '../../volumes/rules/policy.ts';
@@ -6,7 +6,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { labelsInEffect } from '../validate/dormant-labels.ts';
-import { volumeLabels } from '../../specs/label-sets.ts';
+import { volumeLabels } from '../../specs/services/label-sets.ts';
 import { checkVolumeLabels } from '../validate/volume-labels.ts';
 
 /**

@@ -1,11 +1,11 @@
 import type { TaskView } from '../../../proto/ports/cluster-api.ts';
-import { healthNoteOf, reportedMessage } from '../../../common/pure/health-note.ts';
+import { healthNoteOf, reportedMessage } from '../../../common/pure/docker/health-note.ts';
 import { newTaskStatus, TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskAddress, TaskStatus } from '../../../proto/gen/objects.ts';
 import { newTaskSpec } from '../../../proto/gen/specs.ts';
 import { nodeLocalNetworks } from '../../allocator/attachments.ts';
 import { shownError } from '../../orchestrator/slot/hold-reason.ts';
-import { shownDesiredState, shownSlot } from '../../specs/job.ts';
+import { shownDesiredState, shownSlot } from '../../specs/services/job.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { shownState } from '../../store/task-state.ts';

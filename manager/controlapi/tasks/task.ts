@@ -3,7 +3,7 @@ import { asId, type ServiceId } from '../../../common/pure/ids.ts';
 import type { Filters } from '../../../proto/ports/cluster-api.ts';
 import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import { Freshness } from '../../orchestrator/slot/freshness.ts';
-import { latestRun, shownDesiredState, shownSlot } from '../../specs/job.ts';
+import { latestRun, shownDesiredState, shownSlot } from '../../specs/services/job.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { anyOf, checkFilters, labelsMatch } from '../filters.ts';

@@ -1,4 +1,4 @@
-import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels.ts';
+import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import {
   backupLabel,

@@ -1,5 +1,9 @@
-import { certificateValidityMs } from '../../../common/pure/certificate-policy.ts';
-import { renewExpiredLabel, rotateLogsLabel, apiLabel } from '../../../common/pure/labels.ts';
+import { certificateValidityMs } from '../../../common/pure/cluster/certificate-policy.ts';
+import {
+  renewExpiredLabel,
+  rotateLogsLabel,
+  apiLabel,
+} from '../../../common/pure/labels/labels.ts';
 import { encodeClusterSpec } from '../../../proto/gen/specs.ts';
 import type { ClusterSpec } from '../../../proto/gen/specs.ts';
 import { refuse } from './refuse.ts';

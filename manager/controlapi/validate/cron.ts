@@ -1,7 +1,7 @@
-import type { Calendar } from '../../../common/pure/calendar.ts';
-import { CronLabel, labelError, labelRule } from '../../../common/pure/labels.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
+import { CronLabel, labelError, labelRule } from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { cronOf, parseOverlap } from '../../specs/cron-labels.ts';
+import { cronOf, parseOverlap } from '../../specs/services/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { keepsLabels } from './dormant-labels.ts';
 

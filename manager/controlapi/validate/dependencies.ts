@@ -1,4 +1,4 @@
-import { dependsOnLabel, labelError } from '../../../common/pure/labels.ts';
+import { dependsOnLabel, labelError } from '../../../common/pure/labels/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { dependenciesOf, parseDependencies } from '../../store/dependency-label.ts';

@@ -1,7 +1,7 @@
-// Keeps dormant labels (`manager/specs/label-sets.ts`) without effect, or lets an update apply them.
+// Keeps dormant labels (`manager/specs/services/label-sets.ts`) without effect, or lets an update apply them.
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { dormantCause } from '../../stacks/plan/rules/dormant-advice.ts';
-import { dormantLabels, dormantLabelsOf, type LabelSet } from '../../specs/label-sets.ts';
+import { dormantLabels, dormantLabelsOf, type LabelSet } from '../../specs/services/label-sets.ts';
 
 /** The labels to validate and apply when `spec` replaces `current`. */
 export function labelsInEffect(

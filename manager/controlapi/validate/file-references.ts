@@ -3,7 +3,7 @@ import {
   containerPath,
   fileReferences,
   type FileKind,
-} from '../../../common/pure/file-references.ts';
+} from '../../../common/pure/docker/file-references.ts';
 import type { ContainerSpec, FileReference } from '../../../proto/gen/specs.ts';
 
 type Reference = FileReference & { readonly kind: FileKind };

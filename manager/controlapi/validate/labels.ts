@@ -8,12 +8,12 @@ import {
   labelWord,
   serviceLabels,
   VerbLabel,
-} from '../../../common/pure/labels.ts';
+} from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hasFeature, type Feature } from '../../store/levels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { isStopped } from '../../store/replicas.ts';
-import { plainLabel } from '../../../common/pure/route-names.ts';
+import { plainLabel } from '../../../common/pure/routes/route-names.ts';
 import { keepsLabels } from './dormant-labels.ts';
 import { stopTimeoutOf } from '../../stacks/rules/stopped.ts';
 import { retentionParsers } from '../../../common/pure/logs/log-retention.ts';

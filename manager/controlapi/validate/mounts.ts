@@ -1,4 +1,4 @@
-import { isTmpfsOption } from '../../../common/pure/tmpfs-options.ts';
+import { isTmpfsOption } from '../../../common/pure/docker/tmpfs-options.ts';
 import { MountType, type Mount } from '../../../proto/gen/specs.ts';
 
 const propagations = ['', 'private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'];

@@ -8,8 +8,8 @@ import {
   subnetContains,
   subnetsOverlap,
   type Ipv4Cidr,
-} from '../../../common/pure/ipv4.ts';
-import { encryptedOption, isEncrypted, isOverlay } from '../../../common/pure/network-kinds.ts';
+} from '../../../common/pure/net/ipv4.ts';
+import { encryptedOption, isEncrypted, isOverlay } from '../../../common/pure/net/network-kinds.ts';
 import { encodeNetworkSpec, type NetworkSpec } from '../../../proto/gen/specs.ts';
 import { refuse } from './refuse.ts';
 import { checkName } from './service-spec.ts';

@@ -1,7 +1,12 @@
 // A label without effect is refused, because its user relies on a setting that does not exist. One that is stored already passes.
-import { serviceLabelFaults, unknownLabels } from '../../../common/pure/label-warnings.ts';
-import { GuardLabel, labelError, LoginLabel, RouteLabel } from '../../../common/pure/labels.ts';
-import { labelsByRoute, makesRoute, routeLabel } from '../../../common/pure/route-names.ts';
+import { serviceLabelFaults, unknownLabels } from '../../../common/pure/labels/label-warnings.ts';
+import {
+  GuardLabel,
+  labelError,
+  LoginLabel,
+  RouteLabel,
+} from '../../../common/pure/labels/labels.ts';
+import { labelsByRoute, makesRoute, routeLabel } from '../../../common/pure/routes/route-names.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { mountsOf } from '../../stacks/data/rules/data-record.ts';
 

@@ -1,4 +1,4 @@
-import { isAddressRange } from '../../../common/pure/address-ranges.ts';
+import { isAddressRange } from '../../../common/pure/net/address-ranges.ts';
 import { refuseInput } from '../../../common/pure/errors.ts';
 import type { RouteSettings } from '../../../proto/gen/specs.ts';
 import { dynamicPorts } from '../../allocator/ports.ts';

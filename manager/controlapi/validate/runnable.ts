@@ -1,10 +1,10 @@
 import { attempt, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { fileReferences } from '../../../common/pure/file-references.ts';
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
-import { parseIpv6 } from '../../../common/pure/ipv6.ts';
+import { fileReferences } from '../../../common/pure/docker/file-references.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
+import { parseIpv6 } from '../../../common/pure/net/ipv6.ts';
 import type { SourceFile } from '../../../common/pure/template/file-templates.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
-import { utf8Length } from '../../../common/pure/utf8.ts';
+import { utf8Length } from '../../../common/pure/text/utf8.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ContainerSpec, ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';

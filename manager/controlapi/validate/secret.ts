@@ -1,5 +1,5 @@
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
-import type { FileKind } from '../../../common/pure/file-references.ts';
+import type { FileKind } from '../../../common/pure/docker/file-references.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { checkFileSyntax, templateDriver } from '../../../common/pure/template/file-templates.ts';
 import { encodeSecretSpec, type SecretSpec } from '../../../proto/gen/specs.ts';

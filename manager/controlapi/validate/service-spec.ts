@@ -1,4 +1,4 @@
-import { dnsPort } from '../../../common/pure/data-plane.ts';
+import { dnsPort } from '../../../common/pure/net/data-plane.ts';
 import { invalid } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import {
@@ -19,7 +19,7 @@ import type {
   UpdateConfig,
 } from '../../../proto/gen/specs.ts';
 import { notSupportedYet } from '../../../proto/http/unsupported.ts';
-import { parseConstraint } from '../../specs/constraint.ts';
+import { parseConstraint } from '../../specs/nodes/constraint.ts';
 import { checkContainerOptions } from './container-options.ts';
 import { checkFileReferences } from './file-references.ts';
 import { isImageReference } from './image-reference.ts';

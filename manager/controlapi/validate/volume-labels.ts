@@ -1,4 +1,4 @@
-import { labelError, labelRule } from '../../../common/pure/labels.ts';
+import { labelError, labelRule } from '../../../common/pure/labels/labels.ts';
 import { UpdateOrder, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import {
   firstSlotOf,

@@ -1,7 +1,7 @@
 // Decides to which digest the image of running replicas can be pinned.
 import type { ImageOrigin, RegistryImage } from '../../../proto/gen/images.ts';
 import { newImagePinSpec, type ImagePinSpec } from '../../../proto/gen/objects.ts';
-import { architectureOf } from '../../specs/architecture.ts';
+import { architectureOf } from '../../specs/nodes/architecture.ts';
 import type { NodeRow } from '../../store/rows.ts';
 
 /**

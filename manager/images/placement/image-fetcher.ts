@@ -27,7 +27,7 @@ import { newFetchImageRequest, type FetchImageResponse } from '../../../proto/ge
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { pinnedImage } from '../rules/image-pin.ts';
 import { runStep } from '../../leader/node-step.ts';
-import { ProgressMarks } from '../../../common/pure/progress-text.ts';
+import { ProgressMarks } from '../../../common/pure/text/progress-text.ts';
 
 /** Longer than the pause between two progress messages of a pull. */
 const progressPollMs = 45_000;

@@ -9,7 +9,7 @@ import { imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
-import { lastPlaced } from '../../specs/succession.ts';
+import { lastPlaced } from '../../specs/tasks/succession.ts';
 import type { TaskRow } from '../../store/rows.ts';
 
 /** How long a node's answer about an image stands. A pruned copy is noticed after this time. */

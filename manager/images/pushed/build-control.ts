@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { forLastRelease } from '../../../common/pure/last-release.ts';
+import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, keeperTag } from '../../../common/pure/images/image-reference.ts';
 import { newDescribeImageRequest, newListImagesRequest } from '../../../proto/gen/images.ts';

@@ -3,7 +3,7 @@ import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { BuildPlatform, BuildUser } from '../../../proto/http/builds.ts';
 import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
 import { servicesOfStack } from '../../stacks/rules/stack.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isPushed, type ImageUser } from '../../controlapi/services/image.ts';

@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { isInScope, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table, type ImageVersion, type PushedImageSpec } from '../../../proto/gen/objects.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';

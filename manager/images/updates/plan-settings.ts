@@ -1,7 +1,7 @@
 // What a deploy stores for later image updates. No spec holds it, so a new schedule restarts no task and repeats no job.
 import type { Actor } from '../../../common/ports/identity.ts';
-import { equalBytes } from '../../../common/pure/bytes.ts';
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { parseUpdateSchedule } from '../../../common/pure/images/update-schedule.ts';
 import { encodeUpdateSettings, newUpdateSettings, Table } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';

@@ -1,5 +1,5 @@
 import type { Log } from '../../../common/ports/log.ts';
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { tagFixesMajor } from '../../../common/pure/volumes/database-versions.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
-import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339, parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { newSeenImage, Table } from '../../../proto/gen/objects.ts';
 import type { ReleaseStart } from '../../../proto/http/stacks.ts';
 import type { ServiceImage, UpdateRequest } from '../../../proto/http/updates.ts';

@@ -19,7 +19,7 @@ import { managersClient, type ManagersClient } from '../../../proto/rpc/managers
 import type { LogSink } from './log-sink.ts';
 import { SubscriptionChanges } from './subscription-changes.ts';
 import { stopOrder, type TaskRead } from './task-read.ts';
-import { forLastRelease } from '../../../common/pure/last-release.ts';
+import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
 
 export interface RemoteStreamParts {
   /** Returns the RPC channel to the other manager; undefined if it has left the cluster. */

@@ -1,4 +1,4 @@
-import { LogLabel } from '../../../common/pure/labels.ts';
+import { LogLabel } from '../../../common/pure/labels/labels.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { logRetention } from '../../../common/pure/logs/log-retention.ts';
 import type { LogKeeping } from '../../../proto/gen/dispatcher.ts';

@@ -9,7 +9,7 @@ import {
   type Decider,
   type Decision,
 } from '../../store/decider.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import { isStopped } from '../../store/replicas.ts';

@@ -1,6 +1,6 @@
 import { limits } from '../../../common/pure/limits.ts';
 import { JobTrigger, Table, type ServiceJob } from '../../../proto/gen/objects.ts';
-import { cronOf, isScheduled, type Overlap } from '../../specs/cron-labels.ts';
+import { cronOf, isScheduled, type Overlap } from '../../specs/services/cron-labels.ts';
 import { noDecision, type DecideTime, type Decider, type Decision } from '../../store/decider.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { isActiveRun } from '../../store/job.ts';
@@ -10,7 +10,7 @@ import { timeSlackMs } from '../../store/time/step-plan.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readServiceSpec } from '../slot/drafts.ts';
 import { parseKey, serviceKey } from '../slot/keys.ts';
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { awaitedByJob } from '../../operations/turns.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { putJob, readJob, withNewRun, withRunsReplaced } from './runs.ts';

@@ -7,9 +7,9 @@ import {
   type JobRun,
   type ServiceJob,
 } from '../../../proto/gen/objects.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
-import { latestRun } from '../../specs/job.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
+import { isScheduled } from '../../specs/services/cron-labels.ts';
+import { latestRun } from '../../specs/services/job.ts';
+import { isSameVersion } from '../../specs/tasks/same-container.ts';
 import {
   noDecision,
   placeholderId,

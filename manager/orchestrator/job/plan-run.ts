@@ -1,7 +1,7 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, type ReplicatedJobMode } from '../../../proto/gen/specs.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
+import { isScheduled } from '../../specs/services/cron-labels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

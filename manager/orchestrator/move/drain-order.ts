@@ -12,7 +12,7 @@ import { whyNoOverlap } from '../../lifecycle/overlap.ts';
 import { deadlines } from '../../deadlines.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import { wouldFit } from '../../scheduler/has-room.ts';
-import { isServing, lacksEngine } from '../../specs/serving.ts';
+import { isServing, lacksEngine } from '../../specs/tasks/serving.ts';
 import { destinationOf } from '../../lifecycle/destination.ts';
 import { roomFacts } from '../../scheduler/fit-together.ts';
 

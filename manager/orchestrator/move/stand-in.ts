@@ -3,7 +3,7 @@
 import { newTaskMove, TaskState } from '../../../proto/gen/objects.ts';
 import { courseOf, nodeLoss } from '../../lifecycle/course.ts';
 import { mayHaveStandIn } from '../../lifecycle/overlap.ts';
-import { isServing, lacksEngine } from '../../specs/serving.ts';
+import { isServing, lacksEngine } from '../../specs/tasks/serving.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { TaskRow } from '../../store/rows.ts';

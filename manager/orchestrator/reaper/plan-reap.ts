@@ -1,5 +1,5 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
-import { awaitsAddresses, lastPlaced } from '../../specs/succession.ts';
+import { awaitsAddresses, lastPlaced } from '../../specs/tasks/succession.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

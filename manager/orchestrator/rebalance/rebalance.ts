@@ -19,7 +19,7 @@ import {
 } from '../../store/decider.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
-import { asksToRebalance } from '../../specs/move-labels.ts';
+import { asksToRebalance } from '../../specs/services/move-labels.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { scanCost } from '../slot/chunks.ts';

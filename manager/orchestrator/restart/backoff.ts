@@ -1,9 +1,13 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { restartDelayMs } from './policy.ts';
-import { crashDelayMs, crashLoopText, stableMs } from '../../../common/pure/restart-rules.ts';
-import { upSinceMs } from '../../specs/exits.ts';
-import { hasCrashed, keepsExiting } from '../../specs/serving.ts';
+import {
+  crashDelayMs,
+  crashLoopText,
+  stableMs,
+} from '../../../common/pure/docker/restart-rules.ts';
+import { upSinceMs } from '../../specs/tasks/exits.ts';
+import { hasCrashed, keepsExiting } from '../../specs/tasks/serving.ts';
 
 /**
  * Returns the delay before the replacement of a task that ended. It is the policy's delay, or twice

@@ -1,6 +1,6 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import { isRebooting } from '../../specs/reboot.ts';
+import { isRebooting } from '../../specs/nodes/reboot.ts';
 import { isFormerNode } from '../../store/cluster-restore.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { isJobSpec } from '../../store/job.ts';

@@ -1,11 +1,15 @@
-import { ComposeLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel } from '../../../common/pure/labels/labels.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { RestartCondition } from '../../../proto/gen/specs.ts';
-import { hasBehaviour } from '../../specs/behaviours.ts';
+import { hasBehaviour } from '../../specs/services/behaviours.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { Slot } from '../slot/slot.ts';
-import { exitsSince, policyDelayMs, windowStartMs } from '../../../common/pure/restart-rules.ts';
+import {
+  exitsSince,
+  policyDelayMs,
+  windowStartMs,
+} from '../../../common/pure/docker/restart-rules.ts';
 
 /** Returns the restart delay from the task's restart policy. */
 export function restartDelayMs(task: TaskRow): number {

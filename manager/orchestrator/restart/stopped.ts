@@ -4,7 +4,7 @@ import type { Draft } from '../../store/decider.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { keepsContainer } from '../../lifecycle/in-place.ts';
-import { isRebooting } from '../../specs/reboot.ts';
+import { isRebooting } from '../../specs/nodes/reboot.ts';
 import { inChunks } from '../slot/chunks.ts';
 import { putDesired, readServiceSpec } from '../slot/drafts.ts';
 import type { Slot } from '../slot/slot.ts';

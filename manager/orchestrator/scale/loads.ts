@@ -1,5 +1,5 @@
 import type { ServiceId } from '../../../common/pure/ids.ts';
-import { isServing } from '../../specs/serving.ts';
+import { isServing } from '../../specs/tasks/serving.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { noTaskVersion, type TrafficView } from '../../traffic/traffic-view.ts';

@@ -1,4 +1,4 @@
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { Facet, newServiceScale, Table, type ServiceScale } from '../../../proto/gen/objects.ts';
 import type { ScaleSettings } from '../../../proto/gen/specs.ts';
 import { keptDatabase } from '../../lifecycle/kept-database.ts';

@@ -1,7 +1,7 @@
 /** When a service with `shoal.scale.min=0` stops, and when it starts again. */
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
+import { isSameVersion } from '../../specs/tasks/same-container.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -9,7 +9,7 @@ import { isInProgress } from '../slot/update-state.ts';
 import type { LoadSources } from './loads.ts';
 import { burstWindowMs } from './policy.ts';
 import { isUp } from '../../store/task-state.ts';
-import { upSinceMs } from '../../specs/exits.ts';
+import { upSinceMs } from '../../specs/tasks/exits.ts';
 
 /** The shortest wait for a newer report on a service's callers. */
 const callersWaitMs = 1_000;

@@ -1,4 +1,4 @@
-import { equalBytes } from '../../../common/pure/bytes.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import {
   encodePlacement,
@@ -8,8 +8,8 @@ import {
   type TaskSpec,
 } from '../../../proto/gen/specs.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
+import { isSameVersion } from '../../specs/tasks/same-container.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isDescribed } from '../../store/node-status.ts';

@@ -4,8 +4,8 @@ import { isLive, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backoffReason } from '../restart/backoff.ts';
 import { heldMessage } from '../update/held-update.ts';
-import { awaitsRestart } from '../../specs/exits.ts';
-import { bareMessage } from '../../../common/pure/health-note.ts';
+import { awaitsRestart } from '../../specs/tasks/exits.ts';
+import { bareMessage } from '../../../common/pure/docker/health-note.ts';
 import { dataHoldOf } from '../../lifecycle/destination.ts';
 
 /** The text of the ERROR column of `docker service ps`. It takes constant time unless the task waits for a volume. */

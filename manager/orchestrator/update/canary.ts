@@ -1,8 +1,8 @@
 // The first phase of an update with a canary: its share of the slots runs a new task beside the old one, and nothing else is replaced.
-import { reasonAs, untilPromotedText } from '../../../common/pure/reason-formats.ts';
+import { reasonAs, untilPromotedText } from '../../../common/pure/cluster/reason-formats.ts';
 import type { Canary, ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateOrder } from '../../../proto/gen/specs.ts';
-import { canaryShareOf } from '../../specs/open-canary.ts';
+import { canaryShareOf } from '../../specs/services/open-canary.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

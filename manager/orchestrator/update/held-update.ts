@@ -1,7 +1,7 @@
 import { UpdateState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
-import type { Hold } from '../../specs/dependencies.ts';
-import { isHeldMessage } from '../../../common/pure/older-texts.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import type { Hold } from '../../specs/services/dependencies.ts';
+import { isHeldMessage } from '../../../common/pure/cluster/older-texts.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 
 /**
  * Returns `status` with a message that says what the update waits for, or with the usual message

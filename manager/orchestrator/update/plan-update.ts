@@ -1,9 +1,9 @@
 import { Facet, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateFailureAction, UpdateOrder } from '../../../proto/gen/specs.ts';
 import { allocationHold } from '../../allocator/allocation-hold.ts';
-import { openCanary } from '../../specs/open-canary.ts';
+import { openCanary } from '../../specs/services/open-canary.ts';
 import type { DecideTime } from '../../store/decider.ts';
-import { updateHold, type Hold } from '../../specs/dependencies.ts';
+import { updateHold, type Hold } from '../../specs/services/dependencies.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
@@ -38,9 +38,9 @@ import { nodeHold, skippedNodes } from '../../lifecycle/update-hold.ts';
 import { deadlines } from '../../deadlines.ts';
 import { mayBeSingleton } from '../../lifecycle/overlap.ts';
 import { isUp } from '../../store/task-state.ts';
-import { hasHealthCheck } from '../../specs/serving.ts';
-import { hasRelapsed } from '../../specs/readiness.ts';
-import { keepingPortsClosed } from '../../specs/private-ports.ts';
+import { hasHealthCheck } from '../../specs/tasks/serving.ts';
+import { hasRelapsed } from '../../specs/tasks/readiness.ts';
+import { keepingPortsClosed } from '../../specs/ports/private-ports.ts';
 
 /** Failed slots that an update's status lists. More failures exceed any `max-failure-ratio`. */
 const maxUpdateFailedSlots = 5000;

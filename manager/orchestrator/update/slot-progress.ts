@@ -1,12 +1,18 @@
-import { interruptedRunMs } from '../../../common/pure/restart-rules.ts';
+import { interruptedRunMs } from '../../../common/pure/docker/restart-rules.ts';
 import { TaskState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { RestartCondition } from '../../../proto/gen/specs.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isOccupied, isWanted, slotName, type Slot } from '../slot/slot.ts';
 import type { Freshness } from '../slot/freshness.ts';
-import { lastExitOf, upSinceMs } from '../../specs/exits.ts';
-import { crashesMax, endedByItself, isWell, mustStayUp, repeats } from '../../specs/serving.ts';
-import { hasRelapsed, unreadinessOf } from '../../specs/readiness.ts';
+import { lastExitOf, upSinceMs } from '../../specs/tasks/exits.ts';
+import {
+  crashesMax,
+  endedByItself,
+  isWell,
+  mustStayUp,
+  repeats,
+} from '../../specs/tasks/serving.ts';
+import { hasRelapsed, unreadinessOf } from '../../specs/tasks/readiness.ts';
 
 /** The progress of a rolling update in one slot. */
 export interface SlotProgress {

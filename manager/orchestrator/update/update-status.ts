@@ -1,4 +1,4 @@
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import {
   newServiceLifecycle,
   UpdateState,

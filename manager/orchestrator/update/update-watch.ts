@@ -14,8 +14,8 @@ import {
   type ErrorSample,
 } from '../../../proto/gen/objects.ts';
 import { mayMigrate } from '../../lifecycle/tie.ts';
-import { isServing } from '../../specs/serving.ts';
-import { maxErrorsDefault } from '../../specs/rollout-labels.ts';
+import { isServing } from '../../specs/tasks/serving.ts';
+import { maxErrorsDefault } from '../../specs/services/rollout-labels.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -48,7 +48,7 @@ import {
 import type { Disturbances } from '../verdict/disturbances.ts';
 import type { Evidence, FailedRequests } from '../verdict/evidence.ts';
 import { exemptionMs, lastingMs } from '../verdict/verdict.ts';
-import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
+import { routesOf, routeTitle } from '../../../common/pure/routes/service-routes.ts';
 
 /** The figures of one leader term. Totals can be compared only within a term. */
 export interface TrafficSource {

@@ -1,5 +1,5 @@
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
-import { withOwnGuards } from '../../specs/kept-guards.ts';
+import { withOwnGuards } from '../../specs/routes/kept-guards.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { tasksOfSlotRow } from '../../volumes/rules/slots.ts';
@@ -12,7 +12,7 @@ import {
   type Decision,
   type Draft,
 } from '../../store/decider.ts';
-import { dependentsAffectedBy } from '../../specs/dependencies.ts';
+import { dependentsAffectedBy } from '../../specs/services/dependencies.ts';
 import { taskOf, type ServiceEvent, type StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import { putOp, readOf, withUnknown } from '../../store/ops.ts';

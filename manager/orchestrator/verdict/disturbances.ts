@@ -3,9 +3,9 @@ import type { NodeId, ServiceId } from '../../../common/pure/ids.ts';
 import { Impairment } from '../../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { describeImpairment, healthOf, impairmentOf } from '../../lifecycle/node-health.ts';
-import { wasInterrupted } from '../../specs/exits.ts';
-import { probeOf } from '../../specs/route-probe.ts';
-import { isServing, lacksEngine, repeats } from '../../specs/serving.ts';
+import { wasInterrupted } from '../../specs/tasks/exits.ts';
+import { probeOf } from '../../specs/routes/route-probe.ts';
+import { isServing, lacksEngine, repeats } from '../../specs/tasks/serving.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { deadTasksOf, isDown } from '../../store/node-status.ts';
 import { isStopped } from '../../store/replicas.ts';
@@ -19,7 +19,7 @@ import { isInCrashLoop } from '../restart/backoff.ts';
 import { isWanted } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { exemptionMs } from './verdict.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 
 /** A node that has not answered a call after this time is silent. Its heartbeats show that much later. */
 const silentMs = 2000;

@@ -1,5 +1,5 @@
 // Checks the settings of a notifier. Errors repeat no invalid input, because a URL may be in the wrong field.
-import { parseDuration } from '../../../common/pure/duration.ts';
+import { parseDuration } from '../../../common/pure/time/duration.ts';
 import { invalid } from '../../../common/pure/errors.ts';
 import { isStackPattern } from '../../../common/pure/access/stack-scope.ts';
 import type { NotifierSpec } from '../../../proto/gen/objects.ts';

@@ -13,7 +13,7 @@ import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { serviceCondition } from '../../stacks/release/rules/current-condition.ts';
 import { findService } from '../../controlapi/services/service.ts';
 import type { ServiceRow } from '../../store/rows.ts';
-import { pathWarning } from '../../specs/path-warning.ts';
+import { pathWarning } from '../../specs/nodes/path-warning.ts';
 import { problemsFor } from '../../access/stack-tokens/scoped-reports.ts';
 import { viewFor } from '../../access/scope/scoped-view.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';

@@ -1,5 +1,5 @@
 import type { ClusterEvent } from '../../../proto/ports/cluster-api.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { EventMessage } from './port.ts';
 import { eventId, type Position } from './position.ts';
 

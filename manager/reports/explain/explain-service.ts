@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { JobRunState, NodeState, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { ServiceExplanation, WaitingTasks } from '../../../proto/http/explanation.ts';
@@ -6,7 +6,7 @@ import { Freshness } from '../../orchestrator/slot/freshness.ts';
 import { isWanted, slotsOf, type Slot } from '../../orchestrator/slot/slot.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { isNearlyFull } from '../../scheduler/node-score.ts';
-import { latestRun } from '../../specs/job.ts';
+import { latestRun } from '../../specs/services/job.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
@@ -26,15 +26,15 @@ import {
   nodeWait,
 } from './waits.ts';
 import { maxExplainGroups, maxExplainTasks } from './limits.ts';
-import { isKnownToWork, isWorking, servesTraffic } from '../../specs/serving.ts';
+import { isKnownToWork, isWorking, servesTraffic } from '../../specs/tasks/serving.ts';
 import {
   isFinishedOneShot,
   serviceCondition,
 } from '../../stacks/release/rules/current-condition.ts';
 import { isOfStopped } from '../../stacks/rules/stopped.ts';
-import { nodeList, pathWarning } from '../../specs/path-warning.ts';
-import { unreachedNodes } from '../../specs/paths.ts';
-import { portWarning } from '../../specs/port-warning.ts';
+import { nodeList, pathWarning } from '../../specs/nodes/path-warning.ts';
+import { unreachedNodes } from '../../specs/nodes/paths.ts';
+import { portWarning } from '../../specs/ports/port-warning.ts';
 import { isParked } from '../../lifecycle/course.ts';
 
 /** A task that does not run. `wait` is its reason, or undefined if it only lacks a node. */

@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import {
   NodeAvailability,
@@ -12,7 +12,7 @@ import type { NodeProblem } from '../../../proto/http/explanation.ts';
 import type { Filter } from '../../scheduler/filters/filter.ts';
 import { pluginsFilter } from '../../scheduler/filters/plugins.ts';
 import { hostPortKey, hostPortsOf } from '../../scheduler/host-port.ts';
-import { constraintValue, nodeMatcher, parseConstraint } from '../../specs/constraint.ts';
+import { constraintValue, nodeMatcher, parseConstraint } from '../../specs/nodes/constraint.ts';
 import { compareText } from '../../store/order.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { counted, taskName } from '../timeline/names.ts';

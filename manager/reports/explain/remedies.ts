@@ -11,7 +11,7 @@ import {
   type ResourceReservations,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
-import type { Constraint } from '../../specs/constraint.ts';
+import type { Constraint } from '../../specs/nodes/constraint.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { nodeName } from '../timeline/names.ts';
 import { offerOf, type Trial } from './trial.ts';

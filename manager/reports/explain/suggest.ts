@@ -1,4 +1,4 @@
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { SuggestedChange } from '../../../proto/http/explanation.ts';
 import { demandOf } from '../../scheduler/place-group.ts';
 import { nodeName } from '../timeline/names.ts';

@@ -1,4 +1,4 @@
-import { bareMessage, withHealthNote } from '../../../common/pure/health-note.ts';
+import { bareMessage, withHealthNote } from '../../../common/pure/docker/health-note.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import type { WaitingTasks } from '../../../proto/http/explanation.ts';
@@ -7,7 +7,7 @@ import { holdText } from '../../volumes/rules/holds.ts';
 import { backoffReason, isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
-import type { Hold } from '../../specs/dependencies.ts';
+import type { Hold } from '../../specs/services/dependencies.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import {
   isPlaced,
@@ -18,10 +18,10 @@ import {
 } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
-import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
+import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../../specs/tasks/exits.ts';
 import { courseOf } from '../../lifecycle/course.ts';
-import { unreadinessOf } from '../../specs/readiness.ts';
-import { lacksEngine } from '../../specs/serving.ts';
+import { unreadinessOf } from '../../specs/tasks/readiness.ts';
+import { lacksEngine } from '../../specs/tasks/serving.ts';
 import { engineDoubt } from '../timeline/engine-outage.ts';
 import { isDown } from '../../store/node-status.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';

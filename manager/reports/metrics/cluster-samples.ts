@@ -6,7 +6,7 @@ import {
   type ServiceJob,
 } from '../../../proto/gen/objects.ts';
 import { nodeAvailabilityName, nodeRoleName } from '../../../proto/gen/specs.ts';
-import { openCanary } from '../../specs/open-canary.ts';
+import { openCanary } from '../../specs/services/open-canary.ts';
 import { shownStatus } from '../../store/node-status.ts';
 import { liveNodeIds, serviceStatus } from '../../controlapi/views.ts';
 import { withoutLeftBehind } from '../../standby/rules/fenced.ts';

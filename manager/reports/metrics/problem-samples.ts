@@ -1,6 +1,6 @@
 import type { CollectedSpec, Sample } from '../../../common/ports/metrics.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { problemKinds, type Problem } from '../../../proto/http/problems.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { StoreView } from '../../store/view.ts';

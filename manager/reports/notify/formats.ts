@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 
-import { utf8Length } from '../../../common/pure/utf8.ts';
+import { utf8Length } from '../../../common/pure/text/utf8.ts';
 import type { NotifierSpec, QueuedNotification } from '../../../proto/gen/objects.ts';
 import type { Notification, NotificationData } from '../../../proto/http/notifiers.ts';
 import { counted } from '../timeline/names.ts';

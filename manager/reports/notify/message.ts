@@ -1,5 +1,5 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { utf8Length } from '../../../common/pure/utf8.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
+import { utf8Length } from '../../../common/pure/text/utf8.ts';
 import type { AnnouncedProblem } from '../../../proto/gen/objects.ts';
 import type { Notification, NotificationData } from '../../../proto/http/notifiers.ts';
 import { parseProblemId, problemKinds } from '../../../proto/http/problems.ts';

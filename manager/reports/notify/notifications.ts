@@ -1,5 +1,5 @@
-import { utf8Length } from '../../../common/pure/utf8.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { utf8Length } from '../../../common/pure/text/utf8.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import type { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { newQueuedNotification, Table } from '../../../proto/gen/objects.ts';

@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { IncidentKind, newIncident, newIncidentRecord, Table } from '../../../proto/gen/objects.ts';
 import type { Problem } from '../../../proto/http/problems.ts';

@@ -1,6 +1,6 @@
 import { limits } from '../../../common/pure/limits.ts';
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { utf8Length } from '../../../common/pure/utf8.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
+import { utf8Length } from '../../../common/pure/text/utf8.ts';
 import { newAnnouncedProblem, type AnnouncedProblem } from '../../../proto/gen/objects.ts';
 import {
   eventKinds,

@@ -1,6 +1,6 @@
 // Decides what a notifier that is limited to kinds of events or to stacks is told.
 import { asId } from '../../../common/pure/ids.ts';
-import { hostsOf } from '../../../common/pure/service-routes.ts';
+import { hostsOf } from '../../../common/pure/routes/service-routes.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { IncidentKind, Table, type NotifierSpec } from '../../../proto/gen/objects.ts';
 import type { NotifierEvent } from '../../../proto/http/notifiers.ts';

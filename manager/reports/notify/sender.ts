@@ -1,6 +1,6 @@
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { withoutOutput } from '../../../common/pure/access/private-text.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type {

@@ -1,4 +1,4 @@
-import { utf8Length } from '../../../common/pure/utf8.ts';
+import { utf8Length } from '../../../common/pure/text/utf8.ts';
 
 /** Makes one line of at most `bytesMax` bytes of UTF-8, without control characters and bidirectional overrides. */
 export function clipped(text: string, bytesMax: number): string {

@@ -3,14 +3,14 @@ import { newFloatingReport, NodeState, type FloatingReport } from '../../../prot
 import { NodeAvailability, type FloatingAddress } from '../../../proto/gen/specs.ts';
 import type { AddressNode, FloatingAddressInfo } from '../../../proto/http/addresses.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { floatingAddresses, floatingReport, mayHold } from '../../specs/floating.ts';
+import { floatingAddresses, floatingReport, mayHold } from '../../specs/nodes/floating.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
-import { missingPackage } from '../../../common/pure/host-formats.ts';
+import { missingPackage } from '../../../common/pure/host/host-formats.ts';
 
 /** The last report of a dead holder stands until the node is marked down, so for this long a newer claim replaces it. */
 const takeoverMs = 45_000;

@@ -8,8 +8,8 @@ import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { isAnonymousName } from '../../../common/pure/volumes/image-volumes.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
-import { lastPlaced } from '../../specs/succession.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
+import { lastPlaced } from '../../specs/tasks/succession.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 
 /** How long data that a replaced task has left behind stays a problem. */

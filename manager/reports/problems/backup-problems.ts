@@ -1,6 +1,6 @@
-import { BackupLabel } from '../../../common/pure/labels.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { BackupLabel } from '../../../common/pure/labels/labels.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { Table, type BackupState, type BackupSuccess } from '../../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { backupSettingsOf } from '../../backups/rules/backup-labels.ts';

@@ -1,12 +1,12 @@
-import { certificateBackdateMs } from '../../../common/pure/certificate-policy.ts';
-import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { certificateBackdateMs } from '../../../common/pure/cluster/certificate-policy.ts';
+import { formatRfc3339, parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import type { RouteCertificate } from '../../../proto/http/routes.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
-import { hostsOf } from '../../../common/pure/service-routes.ts';
+import { hostsOf } from '../../../common/pure/routes/service-routes.ts';
 
 const dayMs = 86_400_000;
 const rootNoticeMs = 90 * dayMs;

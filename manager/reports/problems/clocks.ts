@@ -1,5 +1,5 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { agreeing } from '../../specs/clock-vote.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
+import { agreeing } from '../../specs/nodes/clock-vote.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 

@@ -1,8 +1,8 @@
-import { stableMs } from '../../../common/pure/restart-rules.ts';
+import { stableMs } from '../../../common/pure/docker/restart-rules.ts';
 import { crashedEarly } from '../../orchestrator/restart/backoff.ts';
 import { Freshness } from '../../orchestrator/slot/freshness.ts';
-import { lastExitOf, wasInterrupted } from '../../specs/exits.ts';
-import { endedByItself, hasCrashed, mustStayUp } from '../../specs/serving.ts';
+import { lastExitOf, wasInterrupted } from '../../specs/tasks/exits.ts';
+import { endedByItself, hasCrashed, mustStayUp } from '../../specs/tasks/serving.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { endOf, type WaitScope } from '../explain/waits.ts';
 import { taskName } from '../timeline/names.ts';

@@ -3,7 +3,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { dormantCause, recreateAdvice } from '../../stacks/plan/rules/dormant-advice.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
-import { dormantLabelsOf } from '../../specs/label-sets.ts';
+import { dormantLabelsOf } from '../../specs/services/label-sets.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** Services with labels that an older release has stored without effect. */

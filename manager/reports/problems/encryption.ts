@@ -1,6 +1,6 @@
 import { delayOf } from '../../mesh/obstacles.ts';
 import { failingNodes, holdOf, stepText } from '../../mesh/status.ts';
-import { meshOf } from '../../specs/mesh.ts';
+import { meshOf } from '../../specs/nodes/mesh.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** Nodes that fail to encrypt, and a switch that is stuck or went back. */

@@ -6,7 +6,7 @@ import type { StoreView } from '../../store/view.ts';
 import type { FailingRoute } from '../../traffic/failing-routes.ts';
 import type { LastingRefusal } from '../../traffic/refused-clients.ts';
 import type { TimeRecord } from '../../../proto/gen/changeset.ts';
-import type { ClockReading } from '../../specs/clock-vote.ts';
+import type { ClockReading } from '../../specs/nodes/clock-vote.ts';
 import type { Impairment } from '../../../proto/gen/objects.ts';
 
 /** What this manager's Raft member knows. Members are named by their Raft ids. */

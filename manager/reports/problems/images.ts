@@ -4,7 +4,7 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { holdersOfContent } from '../../backups/cluster/rules/contents.ts';
 import { nodesRunning } from '../../images/pushed/rules/image-users.ts';
 import { lostImage } from '../../images/rules/lost-image.ts';
-import { previousRevision } from '../../specs/previous-revision.ts';
+import { previousRevision } from '../../specs/services/previous-revision.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

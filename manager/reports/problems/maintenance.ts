@@ -1,8 +1,8 @@
-import { formerHeartbeatLabel } from '../../../common/pure/cluster-lock.ts';
+import { formerHeartbeatLabel } from '../../../common/pure/cluster/cluster-lock.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { groupProblems } from '../../../proto/http/problem-groups.ts';
 import type { Problem } from '../../../proto/http/problems.ts';
-import { liveClusterLock } from '../../specs/reboot.ts';
+import { liveClusterLock } from '../../specs/nodes/reboot.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** The node that a live `cluster reboot` or `upgrade` works on. Without a leader, nothing goes to plan. */

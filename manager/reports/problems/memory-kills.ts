@@ -1,6 +1,6 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { IncidentKind, Table, type IncidentRecord } from '../../../proto/gen/objects.ts';
 import { incidentKeys } from '../../store/tables/incidents.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { NodeState, type MemoryPressure } from '../../../proto/gen/objects.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';

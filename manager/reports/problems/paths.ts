@@ -1,8 +1,12 @@
-import { wireGuardPort } from '../../../common/pure/data-plane.ts';
-import { natRemedy, networkMtuRemedy, portRemedy } from '../../../common/pure/path-diagnosis.ts';
+import { wireGuardPort } from '../../../common/pure/net/data-plane.ts';
+import {
+  natRemedy,
+  networkMtuRemedy,
+  portRemedy,
+} from '../../../common/pure/net/path-diagnosis.ts';
 import { faultOf } from '../../mesh/obstacles.ts';
-import { dataPathPortOf, sendsEncrypted } from '../../specs/mesh.ts';
-import { nodeList, strandingPaths } from '../../specs/path-warning.ts';
+import { dataPathPortOf, sendsEncrypted } from '../../specs/nodes/mesh.ts';
+import { nodeList, strandingPaths } from '../../specs/nodes/path-warning.ts';
 import {
   addressOf,
   brokenPaths,
@@ -12,7 +16,7 @@ import {
   seemsBehindNat,
   sparePaths,
   type BrokenPath,
-} from '../../specs/paths.ts';
+} from '../../specs/nodes/paths.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';

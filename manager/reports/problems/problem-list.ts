@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { problemKinds, transitionKinds, type Problem } from '../../../proto/http/problems.ts';
 import { compareText } from '../../store/order.ts';

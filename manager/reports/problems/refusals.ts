@@ -1,14 +1,14 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { isProxyLimit, type ProxyLimit } from '../../../common/pure/proxy-limits.ts';
+import { isProxyLimit, type ProxyLimit } from '../../../common/pure/routes/proxy-limits.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { LastingRefusal } from '../../traffic/refused-clients.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
-import { routeSettingsOf, namedRoute } from '../../specs/routes.ts';
-import { routeTitle, routeTimeoutMs } from '../../../common/pure/service-routes.ts';
-import { routeLabel } from '../../../common/pure/route-names.ts';
-import { timeoutLabel } from '../../../common/pure/labels.ts';
-import { trustedList } from '../../../common/pure/trusted-proxies.ts';
+import { routeSettingsOf, namedRoute } from '../../specs/routes/routes.ts';
+import { routeTitle, routeTimeoutMs } from '../../../common/pure/routes/service-routes.ts';
+import { routeLabel } from '../../../common/pure/routes/route-names.ts';
+import { timeoutLabel } from '../../../common/pure/labels/labels.ts';
+import { trustedList } from '../../../common/pure/routes/trusted-proxies.ts';
 import { isTerminal } from '../../store/task-state.ts';
 
 const nameBalancer =

@@ -23,7 +23,7 @@ import { stopsStack } from '../../stacks/rules/data-hold.ts';
 import { failureAdvice } from '../../stacks/checkpoints/rules/advice.ts';
 import { fullNodeOf, largeCheckpointBytes } from '../../stacks/checkpoints/rules/retention.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { awaitedByRelease } from '../../operations/turns.ts';
 
 /** A release that runs longer than this is stuck. */

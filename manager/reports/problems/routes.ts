@@ -9,24 +9,24 @@ import {
   servicesOfStack,
   stackOf,
 } from '../../stacks/rules/stack.ts';
-import { upSinceMs } from '../../specs/exits.ts';
-import { servesTraffic } from '../../specs/serving.ts';
+import { upSinceMs } from '../../specs/tasks/exits.ts';
+import { servesTraffic } from '../../specs/tasks/serving.ts';
 import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { failuresOf, type FailingRoute, type FailureStreak } from '../../traffic/failing-routes.ts';
 import { counted, listed } from '../timeline/names.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
-import { LoginLabel, ProbeLabel } from '../../../common/pure/labels.ts';
-import { routeLabel } from '../../../common/pure/route-names.ts';
-import { routeTitle } from '../../../common/pure/service-routes.ts';
+import { LoginLabel, ProbeLabel } from '../../../common/pure/labels/labels.ts';
+import { routeLabel } from '../../../common/pure/routes/route-names.ts';
+import { routeTitle } from '../../../common/pure/routes/service-routes.ts';
 import {
   turnedOffText,
   newLogins,
   loginService,
   loginFault,
   isTurnedOff,
-} from '../../specs/forward-auth.ts';
+} from '../../specs/routes/forward-auth.ts';
 
 /** A route that begins to fail within this time after a release names it. A quiet site's first visitor may come late. */
 const afterReleaseMs = 1_800_000;

@@ -1,4 +1,4 @@
-import { MoveLabel, ScaleLabel } from '../../../common/pure/labels.ts';
+import { MoveLabel, ScaleLabel } from '../../../common/pure/labels/labels.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import {
   JobRunState,
@@ -12,8 +12,8 @@ import { endOf, waitScope } from '../explain/waits.ts';
 import { slotIdOf, slotName } from '../../orchestrator/slot/slot.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { isPaused, isRollback } from '../../orchestrator/update/update-status.ts';
-import { updateHold } from '../../specs/dependencies.ts';
-import { latestRun } from '../../specs/job.ts';
+import { updateHold } from '../../specs/services/dependencies.ts';
+import { latestRun } from '../../specs/services/job.ts';
 import { dependenciesOf } from '../../store/dependency-label.ts';
 import { isActiveRun, isJobSpec } from '../../store/job.ts';
 import { isStopped, replicasOf } from '../../store/replicas.ts';
@@ -22,8 +22,8 @@ import { counted, taskName } from '../timeline/names.ts';
 import { repeatedCrashes } from './crashes.ts';
 import { idOf, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { seeExplain, stuckTasks, suggestedChange, type StuckScope } from './stuck-tasks.ts';
-import { lastExitOf } from '../../specs/exits.ts';
-import { isServing, hasCrashed, isKnownToWork, lacksEngine } from '../../specs/serving.ts';
+import { lastExitOf } from '../../specs/tasks/exits.ts';
+import { isServing, hasCrashed, isKnownToWork, lacksEngine } from '../../specs/tasks/serving.ts';
 import { isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isFinishedOneShot } from '../../stacks/release/rules/current-condition.ts';
 import { isDown } from '../../store/node-status.ts';
@@ -32,10 +32,10 @@ import { whyKept } from '../../lifecycle/kept-database.ts';
 import { deadlines } from '../../deadlines.ts';
 import { drainObstacle } from '../explain/drain-wait.ts';
 import { nodeNameOf } from '../timeline/names.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
+import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { deployedStack } from '../../stacks/rules/deployed.ts';
 import { shortName } from '../../stacks/rules/stack.ts';
-import { relapseText, hasRelapsed } from '../../specs/readiness.ts';
+import { relapseText, hasRelapsed } from '../../specs/tasks/readiness.ts';
 
 const hourMs = 3_600_000;
 const slowUpdateMs = hourMs;

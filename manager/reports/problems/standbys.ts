@@ -1,7 +1,7 @@
 // The problems of volumes with a standby. A pair that waits for a person is among the holds of volume-problems.ts.
-import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { missingDrbdText } from '../../../common/pure/newest-kernel.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
+import { missingDrbdText } from '../../../common/pure/host/newest-kernel.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { Table, TaskState } from '../../../proto/gen/objects.ts';
 import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';

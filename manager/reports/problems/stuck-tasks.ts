@@ -17,13 +17,13 @@ import {
   isStoppedForReboot,
   lastExitOf,
   wasInterrupted,
-} from '../../specs/exits.ts';
+} from '../../specs/tasks/exits.ts';
 import { isDeployed } from '../../stacks/rules/deployed.ts';
-import { taskCode } from '../../specs/task-code.ts';
-import { hasCrashed, keepsExiting, lacksEngine } from '../../specs/serving.ts';
+import { taskCode } from '../../specs/tasks/task-code.ts';
+import { hasCrashed, keepsExiting, lacksEngine } from '../../specs/tasks/serving.ts';
 import { isDown } from '../../store/node-status.ts';
 import { problemId } from '../../../proto/http/problems.ts';
-import { lastPlaced } from '../../specs/succession.ts';
+import { lastPlaced } from '../../specs/tasks/succession.ts';
 
 /** How long a task may take to run, when nothing has failed. */
 const patienceMs = 300_000;

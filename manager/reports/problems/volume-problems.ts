@@ -1,4 +1,4 @@
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import {
   Conversion,
   Table,
@@ -45,7 +45,7 @@ import {
   slotsBoundTo,
 } from '../../volumes/rules/users.ts';
 import { leftCopies, type LeftCopy } from '../../standby/rules/figures.ts';
-import { taskCode } from '../../specs/task-code.ts';
+import { taskCode } from '../../specs/tasks/task-code.ts';
 import { isAsleep, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';

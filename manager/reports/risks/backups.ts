@@ -1,7 +1,7 @@
 // Volumes with a home, and the cluster's state, that no backup would bring back.
-import { BackupLabel } from '../../../common/pure/labels.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { BackupLabel } from '../../../common/pure/labels/labels.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { BackupState, BackupSuccess } from '../../../proto/gen/objects.ts';
 import {
   exclusions,

@@ -1,9 +1,9 @@
-import { wireGuardPort } from '../../../common/pure/data-plane.ts';
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
-import { isPublicAddress } from '../../../common/pure/public-address.ts';
+import { wireGuardPort } from '../../../common/pure/net/data-plane.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
+import { isPublicAddress } from '../../../common/pure/net/public-address.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { dataPathPortOf, meshOf, sendsEncrypted } from '../../specs/mesh.ts';
-import { addressOf } from '../../specs/paths.ts';
+import { dataPathPortOf, meshOf, sendsEncrypted } from '../../specs/nodes/mesh.ts';
+import { addressOf } from '../../specs/nodes/paths.ts';
 import { compareText } from '../../store/order.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject } from '../problems/finding.ts';

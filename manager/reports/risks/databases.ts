@@ -4,7 +4,7 @@ import {
   usualDirectory,
 } from '../../../common/pure/volumes/databases.ts';
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { disposablePaths, withImageMounts } from '../../volumes/rules/slots.ts';
@@ -21,8 +21,8 @@ import {
   walRemedy,
 } from '../../volumes/rules/databases/seen-databases.ts';
 import type { ServiceRow } from '../../store/rows.ts';
-import { openDatabase } from '../../specs/open-database.ts';
-import { ComposeLabel } from '../../../common/pure/labels.ts';
+import { openDatabase } from '../../specs/ports/open-database.ts';
+import { ComposeLabel } from '../../../common/pure/labels/labels.ts';
 
 /** Programs for which people use a database's image without its server. */
 const clientProgram =

@@ -1,4 +1,4 @@
-import { nameChecksum } from '../../../common/pure/name-checksum.ts';
+import { nameChecksum } from '../../../common/pure/text/name-checksum.ts';
 import { resticUpgrade } from '../../../common/pure/backups/restic-upgrade.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { compareText } from '../../store/order.ts';

@@ -1,4 +1,4 @@
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { whyNotStandby } from '../../standby/placement/standby-node.ts';
 import { copyOn, homeNode, nodeName } from '../../volumes/rules/copies.ts';

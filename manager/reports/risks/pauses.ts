@@ -1,4 +1,4 @@
-import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels.ts';
+import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels/labels.ts';
 import { PauseMethod } from '../../../proto/gen/objects.ts';
 import { backupLabel } from '../../backups/rules/backup-labels.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';

@@ -1,4 +1,4 @@
-import { nameChecksum } from '../../../common/pure/name-checksum.ts';
+import { nameChecksum } from '../../../common/pure/text/name-checksum.ts';
 import { serverOfLocation } from '../../../common/pure/backups/storage-server.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { successAtLocation } from '../../backups/rules/backup-coverage.ts';
@@ -9,7 +9,7 @@ import { clusterSubject } from '../problems/finding.ts';
 import type { BackupRepositoryRow } from '../../store/tables/backup-repositories.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { setLocation, yourStorage } from './remedies.ts';
-import { hostsOf } from '../../../common/pure/service-routes.ts';
+import { hostsOf } from '../../../common/pure/routes/service-routes.ts';
 
 /** A repository that is lost with a node. The text leaves out the location, which not every role may see. */
 export function repositoryRisks(sources: RiskSources): readonly RiskFinding[] {

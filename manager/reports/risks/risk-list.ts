@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { riskId, riskKinds, type Risk } from '../../../proto/http/risks.ts';

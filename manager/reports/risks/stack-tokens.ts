@@ -1,5 +1,5 @@
 // Where a stack token reaches beyond its stacks without a grant, through what an admin has deployed or an earlier release has stored.
-import { AddressRanges } from '../../../common/pure/address-ranges.ts';
+import { AddressRanges } from '../../../common/pure/net/address-ranges.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { isGranted, isInScope, type GrantKind } from '../../../common/pure/access/stack-scope.ts';
 import { portProtocolName, type ApiTokenSpec, type ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -14,14 +14,14 @@ import {
   listensOn,
   namesOn,
   networksOf,
-} from '../../specs/host-sharing.ts';
-import { routeSettingsOf } from '../../specs/routes.ts';
+} from '../../specs/services/host-sharing.ts';
+import { routeSettingsOf } from '../../specs/routes/routes.ts';
 import { networkBucket } from '../../store/buckets.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { serviceSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 
 /** Something that a service shares, as the grant that would allow it. */
 interface Use {

@@ -1,6 +1,6 @@
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { replicasOf } from '../../store/replicas.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import { homeName } from '../../volumes/rules/copies.ts';
 import { homedRows } from '../../volumes/rules/gate.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';

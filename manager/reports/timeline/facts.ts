@@ -1,4 +1,4 @@
-import { readReason } from '../../../common/pure/reason-formats.ts';
+import { readReason } from '../../../common/pure/cluster/reason-formats.ts';
 import { slotsUsing } from '../../volumes/rules/users.ts';
 import type { History } from './history.ts';
 import type { TimelineRecord } from './records.ts';

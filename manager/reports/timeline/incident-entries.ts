@@ -1,5 +1,5 @@
 // The timeline's entries for crashes, restarts, kills and problems. They come from records that hold all their words.
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { IncidentKind, Table, type IncidentRecord } from '../../../proto/gen/objects.ts';
 import { parseProblemId } from '../../../proto/http/problems.ts';
 import type { TimelineEntry } from '../../../proto/http/timeline.ts';

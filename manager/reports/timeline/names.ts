@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { shownSlot } from '../../specs/job.ts';
+import { shownSlot } from '../../specs/services/job.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 

@@ -1,5 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { TimelineLine } from '../../../proto/gen/changeset.ts';
 import { IncidentKind } from '../../../proto/gen/objects.ts';
 import type { TimelineEntry, TimelineReport } from '../../../proto/http/timeline.ts';

@@ -1,4 +1,4 @@
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
   NodeState,
@@ -7,7 +7,7 @@ import {
   type NodeMachines,
 } from '../../../proto/gen/objects.ts';
 import type { NodeSpec, ServiceSpec } from '../../../proto/gen/specs.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
+import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isSameSpec, keyChanges, nodeChanges } from './spec-changes.ts';

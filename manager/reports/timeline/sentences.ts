@@ -1,5 +1,9 @@
 // The sentence for each reason that concerns neither a service's spec, nor its update, nor its tasks.
-import { readReason, type FormOf, type Reading } from '../../../common/pure/reason-formats.ts';
+import {
+  readReason,
+  type FormOf,
+  type Reading,
+} from '../../../common/pure/cluster/reason-formats.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { leftOut, type Sentence } from './codes.ts';
 import type { History } from './history.ts';

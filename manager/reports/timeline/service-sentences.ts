@@ -1,8 +1,8 @@
 // The sentences about a service's spec, its rolling update and what it waits for.
-import { waitPredicate } from '../../../common/pure/older-texts.ts';
-import { readReason, type FormOf } from '../../../common/pure/reason-formats.ts';
+import { waitPredicate } from '../../../common/pure/cluster/older-texts.ts';
+import { readReason, type FormOf } from '../../../common/pure/cluster/reason-formats.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
+import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { leftOut, type Sentence } from './codes.ts';
 import { writesServiceSpec, type History } from './history.ts';

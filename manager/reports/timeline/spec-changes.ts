@@ -1,6 +1,6 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { equalBytes } from '../../../common/pure/bytes.ts';
-import { filesLabel } from '../../../common/pure/labels.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
+import { filesLabel } from '../../../common/pure/labels/labels.ts';
 import {
   encodeServiceSpec,
   nodeAvailabilityName,

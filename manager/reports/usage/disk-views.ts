@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { DisksReport } from '../../../proto/gen/usage.ts';
 import type { DiskUse } from '../../../proto/http/disks.ts';

@@ -2,8 +2,8 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { CallOptions, RpcChannel } from '../../../common/ports/rpc.ts';
 import type { HistoryApi } from '../../../proto/ports/usage-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { type HistoryRange, historyRanges } from '../../../common/pure/history-ranges.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { type HistoryRange, historyRanges } from '../../../common/pure/time/history-ranges.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { RecentResults } from '../../../common/run/recent-results.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import {

@@ -1,9 +1,9 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
-import { isEncrypted, isOverlay } from '../../../common/pure/network-kinds.ts';
+import { Capability } from '../../../common/pure/cluster/capabilities.ts';
+import { isEncrypted, isOverlay } from '../../../common/pure/net/network-kinds.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { sendsEncrypted } from '../../specs/mesh.ts';
-import { isPublished } from '../../specs/paths.ts';
+import { sendsEncrypted } from '../../specs/nodes/mesh.ts';
+import { isPublished } from '../../specs/nodes/paths.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
 

@@ -1,4 +1,4 @@
-import { nodeMatcher } from '../../specs/constraint.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import { countNodes, type Filter } from './filter.ts';
 
 /** Filter that accepts nodes that satisfy the given placement constraints. */

@@ -1,4 +1,4 @@
-import type { Capability } from '../../../common/pure/capabilities.ts';
+import type { Capability } from '../../../common/pure/cluster/capabilities.ts';
 import type { TaskSpec, PortConfig } from '../../../proto/gen/specs.ts';
 import type { NodeRow } from '../../store/rows.ts';
 

@@ -1,5 +1,5 @@
 import type { Platform } from '../../../proto/gen/specs.ts';
-import { normaliseArchitecture } from '../../specs/architecture.ts';
+import { normaliseArchitecture } from '../../specs/nodes/architecture.ts';
 import { countNodes, type Filter } from './filter.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
 import type { EnginePlugin } from '../../../proto/gen/objects.ts';
 import { MountType, type TaskSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -1,7 +1,7 @@
 import { PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
-import { hasAddress } from '../../specs/paths.ts';
+import { hasAddress } from '../../specs/nodes/paths.ts';
 
 /** The addresses of the spec's host-mode ports that some node reports. The engine judges the others. */
 export function neededAddresses(view: StoreView, spec: ServiceSpec): readonly string[] {

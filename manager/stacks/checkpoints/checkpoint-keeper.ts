@@ -33,7 +33,7 @@ import {
 import { activeRelease, withCopies, lastGood } from '../rules/stack.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
-import { ProgressMarks } from '../../../common/pure/progress-text.ts';
+import { ProgressMarks } from '../../../common/pure/text/progress-text.ts';
 import { errorOf } from '../../../common/run/failures.ts';
 import { releaseActivities, type NodeChannels } from '../activities.ts';
 import type { StoreView } from '../../store/view.ts';

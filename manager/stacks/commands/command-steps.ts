@@ -1,6 +1,6 @@
 // The change sets that carry out the commands of a stack. Each stores its progress, so a new leader continues.
 import { asId } from '../../../common/pure/ids.ts';
-import { VerbLabel } from '../../../common/pure/labels.ts';
+import { VerbLabel } from '../../../common/pure/labels/labels.ts';
 import type { CommandStep, StackCommand } from '../../../proto/gen/objects.ts';
 import { removeKeepingGuards } from '../../controlapi/services/guards.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';

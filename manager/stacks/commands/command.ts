@@ -1,7 +1,7 @@
 // Checks a command and stores its steps. The leader takes them without further checks.
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
-import { HookLabel } from '../../../common/pure/labels.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { HookLabel } from '../../../common/pure/labels/labels.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import {
   newCommandStep,
   newStack,
@@ -28,7 +28,7 @@ import { endedByRemoval } from '../checkpoints/rules/held.ts';
 import { isAction, isKept, withoutServices } from './rules/commands.ts';
 import { serviceCondition } from '../release/rules/current-condition.ts';
 import { putReleases, servicesOfStack, stackOf } from '../rules/stack.ts';
-import { joinedServiceIds, sharedServices } from '../../specs/shares.ts';
+import { joinedServiceIds, sharedServices } from '../../specs/services/shares.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { createOp, homeOf, readOf } from '../../store/ops.ts';
 import { isStopped } from '../../store/replicas.ts';

@@ -1,6 +1,6 @@
 import type { Disk, DiskFile } from '../../../common/ports/disk.ts';
 import type { Entropy } from '../../../common/ports/entropy.ts';
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { maxTreeBytes } from '../../../common/pure/stacks/file-tree.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';

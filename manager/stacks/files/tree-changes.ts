@@ -1,6 +1,6 @@
 // The change sets of file trees and seeds.
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import {
   Facet,
   newFileTree,

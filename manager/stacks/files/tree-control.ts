@@ -35,7 +35,7 @@ import { requireStack } from '../../access/scope/refusal.ts';
 import { checkMayFill } from '../../access/scope/volumes.ts';
 import { deadlines } from '../../deadlines.ts';
 import { volumesToSeed } from '../../volumes/rules/assigned.ts';
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { applyPatch, baseOfPatch } from '../../../common/pure/stacks/tree-patch.ts';
 import type { TreeRow } from '../../store/tables/file-trees.ts';
 import { freshView } from '../../controlapi/fresh-view.ts';

@@ -6,7 +6,7 @@ import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { ByteStream } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { treeStream } from '../../../common/pure/stacks/tree-mounts.ts';
-import { readUtf8 } from '../../../common/pure/utf8.ts';
+import { readUtf8 } from '../../../common/pure/text/utf8.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 import { acceptedStream, connectWithHello } from '../../../proto/streams/connect.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
@@ -26,7 +26,7 @@ import { submitAnyway, type Change, type SubmitParts } from '../../proposer/subm
 import type { TreeArchives } from './tree-archives.ts';
 import { expiryChange, holderChange } from './tree-changes.ts';
 import { volumesToSeed } from '../../volumes/rules/assigned.ts';
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { maxTreeBytes } from '../../../common/pure/stacks/file-tree.ts';
 import { mapInSteps } from '../../../common/pure/steps.ts';
 import {

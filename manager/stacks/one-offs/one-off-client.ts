@@ -11,7 +11,7 @@ import { putDesired, readDesired } from '../../orchestrator/slot/drafts.ts';
 import { submitAnyway, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { deadlines } from '../../deadlines.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
-import { reportedCode } from '../../specs/task-code.ts';
+import { reportedCode } from '../../specs/tasks/task-code.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isOver, isPlaced, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

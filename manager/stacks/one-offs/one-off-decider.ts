@@ -2,7 +2,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
 import { parseKey, serviceKey } from '../../orchestrator/slot/keys.ts';
-import { isEndedOneOff, latestRun } from '../../specs/job.ts';
+import { isEndedOneOff, latestRun } from '../../specs/services/job.ts';
 import { noDecision, type DecideTime, type Decider, type Decision } from '../../store/decider.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';

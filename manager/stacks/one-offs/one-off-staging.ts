@@ -1,6 +1,6 @@
 // Stores a planned one-off. It takes the stack's lock only if it needs something that no release has made.
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { invariant } from '../../../common/pure/invariant.ts';

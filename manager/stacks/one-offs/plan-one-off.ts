@@ -1,7 +1,7 @@
 // Turns a project's service into the job that runs one command.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { hostOptionLabels } from '../../../common/pure/host-options.ts';
-import { filesLabel, HookLabel, ShareLabel } from '../../../common/pure/labels.ts';
+import { hostOptionLabels } from '../../../common/pure/labels/host-options.ts';
+import { filesLabel, HookLabel, ShareLabel } from '../../../common/pure/labels/labels.ts';
 import { withoutProxyMarks } from '../../../common/pure/stacks/proxy-marks.ts';
 import * as specs from '../../../proto/gen/specs.ts';
 import type { Mount, ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';

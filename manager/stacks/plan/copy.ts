@@ -19,8 +19,8 @@ import { findNode } from '../../controlapi/nodes/node.ts';
 import type { PlanDraft } from './draft.ts';
 import type { StoreView } from '../../store/view.ts';
 import { saveCommand } from '../../backups/rules/unsaved-data.ts';
-import { restrictsAccess, routesOf } from '../../../common/pure/service-routes.ts';
-import { portsOf } from '../../specs/port-addresses.ts';
+import { restrictsAccess, routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { portsOf } from '../../specs/ports/port-addresses.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 
 /** Sets `draft.copy` to the stack's next record, and lets the plan's view have the data already. */

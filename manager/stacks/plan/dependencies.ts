@@ -1,5 +1,5 @@
-import { nearWord } from '../../../common/pure/edit-distance.ts';
-import { dependsOnLabel } from '../../../common/pure/labels.ts';
+import { nearWord } from '../../../common/pure/text/edit-distance.ts';
+import { dependsOnLabel } from '../../../common/pure/labels/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { servicesOfStack, shortName } from '../rules/stack.ts';
 import { dependenciesOf } from '../../store/dependency-label.ts';

@@ -6,7 +6,7 @@ import { whyStopsFirst } from '../../orchestrator/move/drain-order.ts';
 import { shortName, stackOf } from '../rules/stack.ts';
 import type { TrialOutcome } from './rules/trial.ts';
 import { roomFacts } from '../../scheduler/fit-together.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import { homeKey } from '../../store/tables/volumes.ts';
 import { followersOf, type Follower } from '../../volumes/placement/group-decider.ts';

@@ -1,13 +1,13 @@
 // Asks before a release lets more visitors in, and warns when it removes another protection.
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 import type { HttpRoute } from '../../../proto/gen/specs.ts';
-import { bypassesOf } from '../../specs/guard-bypasses.ts';
+import { bypassesOf } from '../../specs/routes/guard-bypasses.ts';
 import {
   continuedRoutes,
   lostGuardsText,
   opens,
   successionsByAddress,
-} from '../../specs/lost-guards.ts';
+} from '../../specs/routes/lost-guards.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './service.ts';
 

@@ -6,7 +6,7 @@ import { withImageMounts } from '../../volumes/rules/slots.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange, serviceNamed } from '../../controlapi/services/service.ts';
 import type { PlanDraft } from './draft.ts';
-import { VolumeLabel } from '../../../common/pure/labels.ts';
+import { VolumeLabel } from '../../../common/pure/labels/labels.ts';
 import { isData, placeOf, writtenBy } from '../data/rules/data-record.ts';
 import { overlaps } from '../data/rules/host-paths.ts';
 import { isJobSpec } from '../../store/job.ts';
@@ -19,7 +19,7 @@ import {
 import { heirsOf } from './routes.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { settingsOf } from '../../orchestrator/update/update-config.ts';
-import { routeClaims } from '../../specs/routes.ts';
+import { routeClaims } from '../../specs/routes/routes.ts';
 import { stopsFirst } from '../../volumes/rules/mounts.ts';
 
 /**

@@ -1,7 +1,7 @@
 // What a plan says about labels that have no effect.
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { dormantCause, recreateAdvice } from './rules/dormant-advice.ts';
-import { dormantLabelsOf } from '../../specs/label-sets.ts';
+import { dormantLabelsOf } from '../../specs/services/label-sets.ts';
 import { idleLabelWarnings } from '../../controlapi/services/labels.ts';
 import type { PlanDraft } from './draft.ts';
 

@@ -7,7 +7,7 @@ import {
 } from '../../../proto/gen/specs.ts';
 import type { ProjectService } from '../../../proto/ports/stack-api.ts';
 import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
+import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -15,7 +15,7 @@ import { hasOptedOut, linksOf } from '../../volumes/rules/groups/groups.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';
 import type { PlanDraft } from './draft.ts';
 import { shortName } from '../rules/stack.ts';
-import { sharedServices } from '../../specs/shares.ts';
+import { sharedServices } from '../../specs/services/shares.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { proxiesAskedFor } from '../../../common/pure/stacks/proxy-marks.ts';
 import { Table } from '../../../proto/gen/objects.ts';

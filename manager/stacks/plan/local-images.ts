@@ -13,7 +13,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { deadlines } from '../../deadlines.ts';
 import { NodeRole, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import { fetchRequestOf, imageOf } from '../../images/rules/image-fetch.ts';
 import { unlessFailed } from '../../images/unless-failed.ts';
 import type { PlanLookups } from './lookups.ts';

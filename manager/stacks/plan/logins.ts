@@ -1,10 +1,10 @@
 // Refuses a release after which a route's login service could not be asked, or would get passwords in clear.
-import { LoginLabel, RouteLabel } from '../../../common/pure/labels.ts';
-import { routeLabel } from '../../../common/pure/route-names.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { LoginLabel, RouteLabel } from '../../../common/pure/labels/labels.ts';
+import { routeLabel } from '../../../common/pure/routes/route-names.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { untriedRoutes } from '../release/rules/guards.ts';
-import { labelledRoutes } from '../../specs/kept-guards.ts';
+import { labelledRoutes } from '../../specs/routes/kept-guards.ts';
 import type { StoreView } from '../../store/view.ts';
 import { RouteTls, type ForwardAuth, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import {
@@ -13,8 +13,8 @@ import {
   loginFault,
   loginService,
   newLogins,
-} from '../../specs/forward-auth.ts';
-import { continuedRoutes } from '../../specs/lost-guards.ts';
+} from '../../specs/routes/forward-auth.ts';
+import { continuedRoutes } from '../../specs/routes/lost-guards.ts';
 import { stackOf } from '../rules/stack.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './service.ts';

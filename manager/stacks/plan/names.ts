@@ -1,5 +1,5 @@
 // What a deploy stores about DNS names.
-import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';

@@ -1,7 +1,7 @@
 // The networks, secrets, configs and external volumes of a plan.
 import type { Project } from '../../../proto/ports/stack-api.ts';
-import { concatBytes, equalBytes } from '../../../common/pure/bytes.ts';
-import type { FileKind } from '../../../common/pure/file-references.ts';
+import { concatBytes, equalBytes } from '../../../common/pure/text/bytes.ts';
+import type { FileKind } from '../../../common/pure/docker/file-references.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import {

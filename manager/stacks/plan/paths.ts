@@ -11,7 +11,7 @@ import { volumeRow } from '../../volumes/rules/users.ts';
 import { overlaps } from '../data/rules/host-paths.ts';
 import { nodesWithData, pathState, surveyedCopy, type PathSurvey } from './rules/path-survey.ts';
 import type { TrialOutcome } from './rules/trial.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';

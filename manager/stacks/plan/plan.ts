@@ -1,10 +1,10 @@
 // Computes the plan of a release. Nothing here writes to the store.
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
-import { forLastRelease } from '../../../common/pure/last-release.ts';
-import type { FileKind } from '../../../common/pure/file-references.ts';
-import { RouteLabel } from '../../../common/pure/labels.ts';
-import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
+import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
+import type { FileKind } from '../../../common/pure/docker/file-references.ts';
+import { RouteLabel } from '../../../common/pure/labels/labels.ts';
+import { renameRouteSecrets } from '../../../common/pure/routes/route-secret-name.ts';
 import {
   type UpdateSettings,
   Table,
@@ -54,8 +54,8 @@ import { isSettledStandby, planStandbys, withConversionStop, withOwnStandbys } f
 import { checkVariableChanges, variableRecorder } from '../variables/plan-variables.ts';
 import { nodeHold } from '../../lifecycle/update-hold.ts';
 import { isSameCopy } from './copy.ts';
-import { portsOf } from '../../specs/port-addresses.ts';
-import { whyPrivate } from '../../specs/private-ports.ts';
+import { portsOf } from '../../specs/ports/port-addresses.ts';
+import { whyPrivate } from '../../specs/ports/private-ports.ts';
 import { withPlannedPorts } from './ports.ts';
 import { checkHeirs, checkPasswords, withMovedRoutes } from './routes.ts';
 import { recordedDependencies } from '../rules/compose-dependencies.ts';

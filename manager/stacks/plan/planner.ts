@@ -1,8 +1,8 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { Project, ReleaseAuthor, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type * as http from '../../../proto/http/stacks.ts';

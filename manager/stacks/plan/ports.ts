@@ -1,6 +1,6 @@
 // Chooses the address of each published port for which the project names none, and says so.
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
-import { clusterOnly, everyAddress } from '../../../common/pure/port-addresses.ts';
+import { clusterOnly, everyAddress } from '../../../common/pure/net/port-addresses.ts';
 import type { PortConfig, ServiceSpec } from '../../../proto/gen/specs.ts';
 import {
   counterpartOf,
@@ -8,9 +8,9 @@ import {
   portsOf,
   portText,
   withAddresses,
-} from '../../specs/port-addresses.ts';
-import { keepingPortsClosed, whyPrivate } from '../../specs/private-ports.ts';
-import { parseRoutes } from '../../specs/route-labels.ts';
+} from '../../specs/ports/port-addresses.ts';
+import { keepingPortsClosed, whyPrivate } from '../../specs/ports/private-ports.ts';
+import { parseRoutes } from '../../specs/routes/route-labels.ts';
 import { isClosedCopy } from '../rules/stack-copy.ts';
 import { servicesOfStack } from '../rules/stack.ts';
 import { isSamePort } from '../../controlapi/services/ports.ts';

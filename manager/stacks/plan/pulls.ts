@@ -1,4 +1,4 @@
-import { labelWord, VerbLabel } from '../../../common/pure/labels.ts';
+import { labelWord, VerbLabel } from '../../../common/pure/labels/labels.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { StoreView } from '../../store/view.ts';

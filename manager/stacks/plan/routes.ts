@@ -1,14 +1,14 @@
 // What a plan says about the hosts that services share, or pass to each other.
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { isKeptRoute } from '../../specs/kept-guards.ts';
-import { probeOf } from '../../specs/route-probe.ts';
-import { commonHosts, servedRoutes } from '../../specs/routes.ts';
-import { hasHealthCheck } from '../../specs/serving.ts';
+import { isKeptRoute } from '../../specs/routes/kept-guards.ts';
+import { probeOf } from '../../specs/routes/route-probe.ts';
+import { commonHosts, servedRoutes } from '../../specs/routes/routes.ts';
+import { hasHealthCheck } from '../../specs/tasks/serving.ts';
 import type { StoreView } from '../../store/view.ts';
 import { newPasswordFault } from '../../controlapi/services/route.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './service.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 
 /** The other members that name a host which `holder` serves now. */
 export function heirsOf(

@@ -1,4 +1,4 @@
-import { ScaleLabel } from '../../../common/pure/labels.ts';
+import { ScaleLabel } from '../../../common/pure/labels/labels.ts';
 import { allowsCopies, commonMounts } from '../../volumes/rules/databases/writers.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './service.ts';

@@ -1,13 +1,13 @@
 // What a plan says about standbys.
-import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { standbyLabel } from '../../../common/pure/labels.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
+import { standbyLabel } from '../../../common/pure/labels/labels.ts';
 import { PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { PlannedStandby } from '../../../proto/http/standbys.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import type { TrialOutcome } from './rules/trial.ts';
-import { withoutStandbyLabels } from '../../specs/same-container.ts';
+import { withoutStandbyLabels } from '../../specs/tasks/same-container.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { offerPairs, openGroups } from '../../standby/placement/pair-offer.ts';

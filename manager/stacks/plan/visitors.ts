@@ -1,14 +1,14 @@
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import { nodeList } from '../../specs/path-warning.ts';
-import { isPublished } from '../../specs/paths.ts';
-import { portWarning } from '../../specs/port-warning.ts';
+import { nodeList } from '../../specs/nodes/path-warning.ts';
+import { isPublished } from '../../specs/nodes/paths.ts';
+import { portWarning } from '../../specs/ports/port-warning.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './service.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { maintenanceOf } from '../../specs/routes.ts';
+import { maintenanceOf } from '../../specs/routes/routes.ts';
 
 /** Warns about requests that will fail although the deploy succeeds. */
 export function warnOfFailingVisits(

@@ -1,4 +1,4 @@
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { newDropImageRequest } from '../../../proto/gen/images.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';

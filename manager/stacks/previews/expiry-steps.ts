@@ -1,5 +1,5 @@
 // The change sets that remove an expired preview. From the first to the last, the stack accepts no request.
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { newStackMemory, Table, type Preview } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Write } from '../../leader/leader-writer.ts';

@@ -1,6 +1,6 @@
 // What a deploy and `stack keep` do to a stack's expiry.
 import { attempt, invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { newPreview, Table, type Preview } from '../../../proto/gen/objects.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedPreview } from '../../../proto/http/previews.ts';

@@ -1,8 +1,8 @@
 // What a stack no longer needs, once no release is staged or in progress.
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
-import { fileKinds } from '../../../common/pure/file-references.ts';
+import { fileKinds } from '../../../common/pure/docker/file-references.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { NetworkSpec } from '../../../proto/gen/specs.ts';
 import { imageVolumesOfStack } from '../../volumes/rules/slots.ts';

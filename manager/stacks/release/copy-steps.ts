@@ -7,7 +7,7 @@ import { volumeRow } from '../../volumes/rules/users.ts';
 import { deadlineOf } from './rules/deadline.ts';
 import { memoryDraft } from './data-steps.ts';
 import type { Scope } from './steps.ts';
-import { nameChecksum } from '../../../common/pure/name-checksum.ts';
+import { nameChecksum } from '../../../common/pure/text/name-checksum.ts';
 import { type Stage, fatal, unfinished } from './stages.ts';
 
 /** Holds the first step of `--data-from` until each volume is restored from the source's checkpoint, one at a time. */

@@ -1,6 +1,6 @@
 // The leader keeps the record of a stack's data, and checks a release and its rollback against it.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import {
   newStackData,
   PartAction,

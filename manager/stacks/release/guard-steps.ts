@@ -1,7 +1,7 @@
 // The steps of a release that change only the guards of a service. They replace no task that serves a site.
 import { attempt, isShoalError } from '../../../common/pure/errors.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
-import { isRouteLabel } from '../../../common/pure/route-names.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
+import { isRouteLabel } from '../../../common/pure/routes/route-names.ts';
 import { changedNothing } from '../../../common/pure/stacks/unchanged-cause.ts';
 import {
   Facet,
@@ -16,15 +16,15 @@ import { secretReads } from '../../controlapi/secrets/secret.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';
 import { guardRoute } from '../../controlapi/services/route.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { isKeptRoute, withRoutes } from '../../specs/kept-guards.ts';
-import { portsOf } from '../../specs/port-addresses.ts';
-import { whyPrivate } from '../../specs/private-ports.ts';
-import { routeLabelsOf } from '../../specs/route-labels.ts';
-import { commonHosts } from '../../specs/routes.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
-import { loginService, newLogins } from '../../specs/forward-auth.ts';
-import { keptGuardNames } from '../../specs/lost-guards.ts';
-import { servesTraffic } from '../../specs/serving.ts';
+import { isKeptRoute, withRoutes } from '../../specs/routes/kept-guards.ts';
+import { portsOf } from '../../specs/ports/port-addresses.ts';
+import { whyPrivate } from '../../specs/ports/private-ports.ts';
+import { routeLabelsOf } from '../../specs/routes/route-labels.ts';
+import { commonHosts } from '../../specs/routes/routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { loginService, newLogins } from '../../specs/routes/forward-auth.ts';
+import { keptGuardNames } from '../../specs/routes/lost-guards.ts';
+import { servesTraffic } from '../../specs/tasks/serving.ts';
 import {
   currentRelease,
   isChanged,

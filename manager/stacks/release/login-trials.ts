@@ -1,9 +1,9 @@
 // Tries each new or changed login service with a request without credentials, before the site that asks it gets its new spec.
-import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
+import { routesOf, routeTitle } from '../../../common/pure/routes/service-routes.ts';
 import type { ForwardAuth, HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
-import { isOpenOnPurpose } from '../../specs/access-guards.ts';
-import { isSameLogin, isTurnedOff, loginService } from '../../specs/forward-auth.ts';
-import { loginProbe, probeOf } from '../../specs/route-probe.ts';
+import { isOpenOnPurpose } from '../../specs/routes/access-guards.ts';
+import { isSameLogin, isTurnedOff, loginService } from '../../specs/routes/forward-auth.ts';
+import { loginProbe, probeOf } from '../../specs/routes/route-probe.ts';
 import { isChanged, partsOf } from '../rules/stack.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';

@@ -1,5 +1,5 @@
 import { attempt, isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import {
   Facet,
   PartAction,

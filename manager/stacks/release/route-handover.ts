@@ -1,13 +1,13 @@
 // A pruned service keeps its hosts while its successor starts and is probed. They pass with the verdict, so a failed release has nothing to give back.
 import { newServiceEndpoint, PartAction, type Release } from '../../../proto/gen/objects.ts';
 import { endpointDraft } from '../../allocator/drafts.ts';
-import { newLogins } from '../../specs/forward-auth.ts';
+import { newLogins } from '../../specs/routes/forward-auth.ts';
 import type { PartRow } from '../../store/tables/stacks.ts';
-import { commonHosts, routeClaims } from '../../specs/routes.ts';
+import { commonHosts, routeClaims } from '../../specs/routes/routes.ts';
 import type { Draft } from '../../store/decider.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../rules/stack.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 
 /** The ids of the pruned services that run until the release has succeeded. */
 export function outgoingIds(view: StoreView, release: Release): ReadonlySet<string> {

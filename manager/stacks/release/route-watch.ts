@@ -1,5 +1,5 @@
 // Gathers the evidence about the routes of a released stack. An update watches only its own route, and only its visitors.
-import { ProbeLabel } from '../../../common/pure/labels.ts';
+import { ProbeLabel } from '../../../common/pure/labels/labels.ts';
 import {
   newProbedRoute,
   PartAction,
@@ -14,9 +14,9 @@ import type { Inquiry } from '../../orchestrator/verdict/disturbances.ts';
 import type { Evidence } from '../../orchestrator/verdict/evidence.ts';
 import { slowPageMs } from '../../orchestrator/verdict/verdict.ts';
 import type { TrafficSource } from '../../orchestrator/update/update-watch.ts';
-import { upSinceMs } from '../../specs/exits.ts';
-import { repeats, servesTraffic } from '../../specs/serving.ts';
-import { isGoodStatus, probeOf } from '../../specs/route-probe.ts';
+import { upSinceMs } from '../../specs/tasks/exits.ts';
+import { repeats, servesTraffic } from '../../specs/tasks/serving.ts';
+import { isGoodStatus, probeOf } from '../../specs/routes/route-probe.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { PartRow } from '../../store/tables/stacks.ts';
@@ -42,10 +42,10 @@ import { faultWith, isSettled, type PartProgress, type ReleaseEvidence } from '.
 import { noticeMs } from './rules/outage.ts';
 import { gatewayTimeout, statusBefore } from './rules/route-probes.ts';
 import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../rules/stack.ts';
-import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
-import { routeLabel } from '../../../common/pure/route-names.ts';
-import { commonHosts, formerRoute } from '../../specs/routes.ts';
-import { isTurnedOff } from '../../specs/forward-auth.ts';
+import { routesOf, routeTitle } from '../../../common/pure/routes/service-routes.ts';
+import { routeLabel } from '../../../common/pure/routes/route-names.ts';
+import { commonHosts, formerRoute } from '../../specs/routes/routes.ts';
+import { isTurnedOff } from '../../specs/routes/forward-auth.ts';
 
 interface Moment {
   readonly view: StoreView;

@@ -2,7 +2,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { actorName } from '../../../common/ports/identity.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
@@ -38,8 +38,8 @@ import {
 } from '../rules/stack.ts';
 import { withSetByHand } from '../../images/updates/rules/checks.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
-import { networksOf } from '../../specs/host-sharing.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
+import { networksOf } from '../../specs/services/host-sharing.ts';
+import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';

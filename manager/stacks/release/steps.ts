@@ -3,7 +3,7 @@ import { isApiRole } from '../../../common/pure/access/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newServiceJob, PartAction, StepState, type Release } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -18,7 +18,7 @@ import {
   serviceOfPart,
   putReleases,
 } from '../rules/stack.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
+import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { placeholderId, type Draft } from '../../store/decider.ts';
 import { createOp } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -26,16 +26,16 @@ import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
-import { dormantLabelsOf } from '../../specs/label-sets.ts';
+import { dormantLabelsOf } from '../../specs/services/label-sets.ts';
 import { admitService, type AdmissionParts } from '../../controlapi/services/admission.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
-import { VerbLabel } from '../../../common/pure/labels.ts';
+import { VerbLabel } from '../../../common/pure/labels/labels.ts';
 import { withTried } from '../../images/updates/rules/checks.ts';
 import { loginsInUse, withHeldGuards, withNewGuards } from './rules/guards.ts';
 import { returnOps } from '../rollback/rules/returnable.ts';
 import { outgoingIds } from './route-handover.ts';
-import { portsOf } from '../../specs/port-addresses.ts';
-import { keepingPortsClosed } from '../../specs/private-ports.ts';
+import { portsOf } from '../../specs/ports/port-addresses.ts';
+import { keepingPortsClosed } from '../../specs/ports/private-ports.ts';
 
 /** A release in progress, as the decider sees it. */
 export interface Scope {

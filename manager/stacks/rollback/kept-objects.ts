@@ -1,5 +1,5 @@
 // Hidden copies of the networks, secrets and configs that a data rollback needs. The originals go with their stack.
-import { fileReferences, type FileKind } from '../../../common/pure/file-references.ts';
+import { fileReferences, type FileKind } from '../../../common/pure/docker/file-references.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newKeptObject, newKeptObjectSpec, Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';

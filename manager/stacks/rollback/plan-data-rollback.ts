@@ -2,7 +2,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { nextReplacedId } from '../../../common/pure/backups/replaced-content.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import {
   DataPhase,
   newDataRollback,

@@ -1,13 +1,13 @@
 // A rollback that a user asks for keeps the present guards and their login services, unless the user accepts the earlier ones.
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { Table, type Release } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { openingCommand } from '../release/rules/guards.ts';
 import { dependenciesOf, isPartOfGuard } from './rules/kept-logins.ts';
-import { withGuardsOf } from '../../specs/kept-guards.ts';
-import { keptGuardNames } from '../../specs/lost-guards.ts';
-import { commonHosts } from '../../specs/routes.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
+import { withGuardsOf } from '../../specs/routes/kept-guards.ts';
+import { keptGuardNames } from '../../specs/routes/lost-guards.ts';
+import { commonHosts } from '../../specs/routes/routes.ts';
+import { isSameVersion } from '../../specs/tasks/same-container.ts';
 import { currentRelease, partsOf, servicesOfStack, shortName } from '../rules/stack.ts';
 import type { Goal, PlanContext } from '../plan/plan.ts';
 

@@ -1,4 +1,4 @@
-import { routesOf, routeTitle } from '../../../common/pure/service-routes.ts';
+import { routesOf, routeTitle } from '../../../common/pure/routes/service-routes.ts';
 import {
   newProbedRoute,
   PartAction,
@@ -7,7 +7,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { RouteProbe } from '../../../proto/gen/routes.ts';
-import { isGoodStatus, probeOf } from '../../specs/route-probe.ts';
+import { isGoodStatus, probeOf } from '../../specs/routes/route-probe.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { StartProbe } from '../../traffic/route-probes.ts';

@@ -1,6 +1,6 @@
 // A rollback that a user asks for is a new release with the specs of an earlier one.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { VerbLabel } from '../../../common/pure/labels.ts';
+import { VerbLabel } from '../../../common/pure/labels/labels.ts';
 import {
   type PartDependency,
   DataPhase,
@@ -27,9 +27,9 @@ import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { Goal, PlanContext } from '../plan/plan.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';
 import { backwardTransition } from '../../volumes/transition/of-release.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { onStack, rulingOn } from '../../operations/ruling.ts';
-import { isScheduled } from '../../specs/cron-labels.ts';
+import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { databasesToKeep } from './rules/kept-databases.ts';
 import { turnWarnings } from '../busy.ts';
 import { withKeptObjects } from './kept-objects.ts';

@@ -13,7 +13,7 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { deployedStack } from './deployed.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
-import { isSameVersion } from '../../specs/same-container.ts';
+import { isSameVersion } from '../../specs/tasks/same-container.ts';
 
 /** How far the stack's data rollback has come; undefined unless one is running. */
 export function dataPhaseOf(stack: StackRow | undefined): DataPhase | undefined {

@@ -1,6 +1,6 @@
 // Reads and writes of a stack's rows.
 import { asId } from '../../../common/pure/ids.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import {
   CheckpointState,

@@ -1,10 +1,10 @@
 // The tasks of a service that `shoal compose stop` has stopped.
-import { labelWord, VerbLabel } from '../../../common/pure/labels.ts';
+import { labelWord, VerbLabel } from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isStoppedForReboot } from '../../specs/exits.ts';
+import { isStoppedForReboot } from '../../specs/tasks/exits.ts';
 
 export function isOfStopped(view: StoreView, { serviceId }: TaskRow): boolean {
   const service = view.service(serviceId);

@@ -4,7 +4,7 @@ import type { GivenVariable, VariableRecord } from '../../../proto/gen/objects.t
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { ServiceVariables, UnsetVariable } from '../../../proto/http/variables.ts';
 import { environmentOf, givenTo } from './rules/given-variables.ts';
-import { routesOf, hostsOf } from '../../../common/pure/service-routes.ts';
+import { routesOf, hostsOf } from '../../../common/pure/routes/service-routes.ts';
 
 interface Update {
   readonly before: ServiceSpec;

@@ -1,5 +1,5 @@
 // What a plan says about variables, and what its release records of them.
-import { equalBytes } from '../../../common/pure/bytes.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
   encodeVariableRecord,

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { invalid } from '../../../common/pure/errors.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { checkVariables, isSetName } from '../../../common/pure/stacks/variables.ts';
 import { newVariableSet, newVariableSetSpec, Table } from '../../../proto/gen/objects.ts';

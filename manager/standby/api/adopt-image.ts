@@ -1,7 +1,7 @@
 // `shoal volume adopt` for data that a node keeps in the image of a former pair.
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { refused } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import {
   newVolume,
   newVolumeStandby,

@@ -1,7 +1,7 @@
 // The change sets of `shoal volume standby add`, `grow` and `rm`.
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { refused } from '../../../common/pure/errors.ts';
-import { standbyLabel } from '../../../common/pure/labels.ts';
+import { standbyLabel } from '../../../common/pure/labels/labels.ts';
 import { Conversion, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { StandbyOrder } from '../../../proto/ports/standby-api.ts';

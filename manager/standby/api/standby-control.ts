@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
-import { standbyLabel } from '../../../common/pure/labels.ts';
+import { standbyLabel } from '../../../common/pure/labels/labels.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { StandbyApi, StandbyOrder } from '../../../proto/ports/standby-api.ts';
 import { submitAnyway, submitChange, type Change } from '../../proposer/submit.ts';

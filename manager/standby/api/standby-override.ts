@@ -1,6 +1,6 @@
 // `shoal volume standby promote`: an admin chooses a copy that is not known to be current.
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -23,7 +23,7 @@ import { whyNoTakeover } from '../placement/takeover.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
 import type { FoundOrder } from './standby-changes.ts';
 import { describePair } from './standby-plans.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 
 /** DRBD's states of a disk that holds a whole file system, however old. */
 const wholeDisks: ReadonlySet<string> = new Set(['UpToDate', 'Consistent', 'Outdated']);

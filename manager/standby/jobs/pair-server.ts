@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { ServerCall } from '../../../common/ports/rpc.ts';
-import { equalBytes } from '../../../common/pure/bytes.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId, SetId } from '../../../common/pure/ids.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';

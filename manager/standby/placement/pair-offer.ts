@@ -1,5 +1,5 @@
 // Decides whether volumes can get a standby or grow, and on which two nodes. Plans, admission, the API and the label's decider share it.
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability, NodeRole, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { roomFacts, whyNotTogether } from '../../scheduler/fit-together.ts';

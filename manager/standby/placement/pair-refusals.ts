@@ -1,7 +1,7 @@
 // Says why nodes cannot hold a copy of a pair.
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';

@@ -1,6 +1,6 @@
 // What keeps a standby that is in sync from taking over.
 import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import { holdersOfContent } from '../../backups/cluster/rules/contents.ts';
 import { whyNotTogether } from '../../scheduler/fit-together.ts';

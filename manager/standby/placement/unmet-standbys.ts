@@ -1,4 +1,4 @@
-import { standbyLabel } from '../../../common/pure/labels.ts';
+import { standbyLabel } from '../../../common/pure/labels/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StoreView } from '../../store/view.ts';
 import { failedPairing } from '../rules/begin.ts';

@@ -21,8 +21,8 @@ import { copyOn, nodeName } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { checkOfNew } from './trust.ts';
 import type { Sizes } from './wanted.ts';
-import { standbyPorts } from '../../../common/pure/data-plane.ts';
-import { routeSettingsOf } from '../../specs/routes.ts';
+import { standbyPorts } from '../../../common/pure/net/data-plane.ts';
+import { routeSettingsOf } from '../../specs/routes/routes.ts';
 
 /** A pair's minor is also its port. */
 const firstMinor = standbyPorts.first;

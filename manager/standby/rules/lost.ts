@@ -1,6 +1,6 @@
 // Giving up a pair, for a recovery or an adoption.
 import { refused } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newVolume } from '../../../proto/gen/objects.ts';
 import { createOp } from '../../store/ops.ts';

@@ -1,5 +1,5 @@
 // The state of a pair in words, from its row and the reports of its two nodes.
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { StandbyPhase, type PairReport } from '../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';

@@ -1,5 +1,5 @@
 import { limits } from '../../../common/pure/limits.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { clusterRestore } from '../../store/cluster-restore.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';

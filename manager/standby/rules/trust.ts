@@ -1,5 +1,5 @@
 // Whether the standby's copy can be believed to equal the home's. DRBD's own word is not enough for that.
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { newStandbyCheck, type StandbyCheck } from '../../../proto/gen/objects.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';

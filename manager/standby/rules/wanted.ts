@@ -1,5 +1,5 @@
 // What the label `shoal.standby` asks for, and which volumes must share a standby.
-import { standbyLabel } from '../../../common/pure/labels.ts';
+import { standbyLabel } from '../../../common/pure/labels/labels.ts';
 import { StandbyPhase, Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { mountsKey } from '../../store/buckets.ts';

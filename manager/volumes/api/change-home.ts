@@ -1,4 +1,4 @@
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { refused } from '../../../common/pure/errors.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';

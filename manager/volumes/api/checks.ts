@@ -1,6 +1,6 @@
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { ClusterVolume, ListedCopy, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
 import { refuserOf } from '../../operations/ruling.ts';
 import { describeVolume } from '../rules/policy.ts';

@@ -1,6 +1,6 @@
 // What a new spec means for volumes whose data has vanished. Only one that no service used then may start empty.
 import { refused } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { lacksData } from '../../../common/pure/volumes/vanished-data.ts';
 import { homeNode, isReporting, nodeRefOf } from '../rules/copies.ts';
 import { askNodes, type VolumeParts } from './survey.ts';

@@ -21,7 +21,7 @@ import { isLeftover, listedCopies, removeLeftovers, removeNamed } from './remove
 import { surveyVolume, type Survey, type VolumeParts } from './survey.ts';
 import { discardChange, listedKept, withPair } from '../../standby/api/remove-pair.ts';
 import { activeStandby } from '../../standby/rules/pairs.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { refuserOf } from '../../operations/ruling.ts';
 import { freshView } from '../../controlapi/fresh-view.ts';
 

@@ -1,6 +1,6 @@
 import { stepText, whyForbidden } from '../../../common/pure/volumes/database-versions.ts';
 import { attempt, isShoalError, refused } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { UpdateState } from '../../../proto/gen/objects.ts';
 import { deadlines } from '../../deadlines.ts';
 import { dataOfSpec } from '../../stacks/data/rules/data-record.ts';

@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { replacedAtMs } from '../../../common/pure/backups/replaced-content.ts';
-import { optionalTime, formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { optionalTime, formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import {
   Conversion,
   NodeState,

@@ -13,7 +13,7 @@ import { onVolumes, readsOf, rulingOn } from '../../operations/ruling.ts';
 import { isServing } from '../../operations/work.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { partsOf, serviceOfPart } from '../../stacks/rules/stack.ts';
-import { taskCode } from '../../specs/task-code.ts';
+import { taskCode } from '../../specs/tasks/task-code.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { Draft } from '../../store/decider.ts';
 import { awaitsEngine, nodeIs } from '../../store/node-status.ts';

@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { isAnonymousName } from '../../../common/pure/volumes/image-volumes.ts';
-import { olderMachineId } from '../../../common/pure/machine-verdict.ts';
+import { olderMachineId } from '../../../common/pure/cluster/machine-verdict.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { adoptionOf, newerCopy } from '../rules/adoption.ts';

@@ -3,7 +3,7 @@ import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import { newAssignedVolume, type AssignedVolume } from '../../../proto/gen/dispatcher.ts';
 import { Table, type VolumeInventory } from '../../../proto/gen/objects.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { sharingServices } from '../../specs/shares.ts';
+import { sharingServices } from '../../specs/services/shares.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -2,8 +2,8 @@
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
-import { isOpenToOperators } from '../../specs/privileged.ts';
-import { sharedServices } from '../../specs/shares.ts';
+import { isOpenToOperators } from '../../specs/services/privileged.ts';
+import { sharedServices } from '../../specs/services/shares.ts';
 import type { StoreView } from '../../store/view.ts';
 import { withImageMounts } from './slots.ts';
 

@@ -18,7 +18,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf, copyOn, nodeName } from './copies.ts';
 import { volumeGroup, volumeRow } from './users.ts';
-import { operationErrorCode } from '../../../common/pure/older-texts.ts';
+import { operationErrorCode } from '../../../common/pure/cluster/older-texts.ts';
 
 /** Preconditions: the volume's home and operation are unchanged, or it still has no home. */
 export function readVolume(view: StoreView, name: string): readonly Read[] {

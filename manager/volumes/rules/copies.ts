@@ -1,5 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { CopyState, Table, type VolumeCopy } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { NodeRow } from '../../store/rows.ts';

@@ -1,8 +1,8 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';

@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { keepVolumesLabel } from '../../../common/pure/labels.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { keepVolumesLabel } from '../../../common/pure/labels/labels.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import {
   Conversion,
   CopyState,
@@ -29,7 +29,7 @@ import {
   standingOf,
 } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
-import { asksForReboot } from '../../specs/reboot.ts';
+import { asksForReboot } from '../../specs/nodes/reboot.ts';
 import { holdsOnlyShipped, isTiedOnlyByShipped } from './shipped-copies.ts';
 import { slotsBoundTo } from './users.ts';
 import { hasVanished, vanishedText } from './vanished.ts';

@@ -3,7 +3,7 @@ import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
 import { type ImageVolume, Table } from '../../../proto/gen/objects.ts';
 import { MountType, VolumePolicy, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { shownSlot } from '../../specs/job.ts';
+import { shownSlot } from '../../specs/services/job.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -1,4 +1,4 @@
-import { VolumeLabel } from '../../../common/pure/labels.ts';
+import { VolumeLabel } from '../../../common/pure/labels/labels.ts';
 import { VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
 
 export const policyLabel: string = VolumeLabel.policy;

@@ -1,8 +1,8 @@
 // The commands that the remedies of volumes name, with their arguments filled in.
 import { asId } from '../../../common/pure/ids.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
+import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import {

@@ -1,9 +1,9 @@
 // What a slot of a deployed service keeps although its spec does not say so: its host name, and the volumes that its image declares.
 import { asId } from '../../../common/pure/ids.ts';
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
-import { VolumeLabel, disposableLabel } from '../../../common/pure/labels.ts';
-import { nameChecksum } from '../../../common/pure/name-checksum.ts';
-import { anonymousVolumesIn } from '../../../common/pure/older-texts.ts';
+import { VolumeLabel, disposableLabel } from '../../../common/pure/labels/labels.ts';
+import { nameChecksum } from '../../../common/pure/text/name-checksum.ts';
+import { anonymousVolumesIn } from '../../../common/pure/cluster/older-texts.ts';
 import { Table, type ImageVolume } from '../../../proto/gen/objects.ts';
 import { MountType, newMount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';

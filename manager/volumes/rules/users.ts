@@ -1,13 +1,13 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { MountType } from '../../../proto/gen/specs.ts';
-import { isEndedOneOff, shownSlot } from '../../specs/job.ts';
+import { isEndedOneOff, shownSlot } from '../../specs/services/job.ts';
 import { mountsKey } from '../../store/buckets.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { sharingServices } from '../../specs/shares.ts';
+import { sharingServices } from '../../specs/services/shares.ts';
 import { borrowedMounts } from './borrowed.ts';
 import { isBound, mainSlotOf, usesOfNextTask, usesOfTask, type VolumeUse } from './mounts.ts';
 import { hasImageVolumes, servicesWithImageVolumes, slotOfImageVolume } from './slots.ts';

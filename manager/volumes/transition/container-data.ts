@@ -2,7 +2,7 @@
 import { isExcludedBy } from '../../lifecycle/fitness.ts';
 import { acceptCommand, mayLoseContainers, whyKept } from '../../lifecycle/kept-database.ts';
 import { mountsOf } from '../../stacks/data/rules/data-record.ts';
-import { joinedServiceIds } from '../../specs/shares.ts';
+import { joinedServiceIds } from '../../specs/services/shares.ts';
 import { isLive } from '../../store/task-state.ts';
 import {
   containerCause,

@@ -1,6 +1,6 @@
 // Data that a service has or had at a path, and no longer finds there.
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { Table, type DataMount } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import {

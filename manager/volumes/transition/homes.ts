@@ -1,5 +1,5 @@
 // Whether a service can run where its data is.
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { homeName, homeNode, nodeRefOf } from '../rules/copies.ts';
 import {
   firstSlotOf,

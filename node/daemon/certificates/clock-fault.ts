@@ -1,6 +1,6 @@
-import { certificateBackdateMs } from '../../../common/pure/certificate-policy.ts';
+import { certificateBackdateMs } from '../../../common/pure/cluster/certificate-policy.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 
 const advice = 'set the clocks of both hosts, for example with NTP';
 /**

@@ -1,5 +1,5 @@
 import type { Metrics, MetricSpec } from '../../../common/ports/metrics.ts';
-import { certificateBackdateMs } from '../../../common/pure/certificate-policy.ts';
+import { certificateBackdateMs } from '../../../common/pure/cluster/certificate-policy.ts';
 import { certificateFacts, issuingRoot } from '../../identity/certificate.ts';
 import type { IdentityStore } from '../../roles/identity.ts';
 

@@ -1,6 +1,6 @@
 // The checks of membership: node states, clocks and certificates.
-import { certificateBackdateMs } from '../../../common/pure/certificate-policy.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { certificateBackdateMs } from '../../../common/pure/cluster/certificate-policy.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import {
   eachNode,
   fail,

@@ -1,7 +1,7 @@
 // The `shoal doctor` checks that concern a single host.
-import { hostPackage, oldPackages, versionIn } from '../../../common/pure/host-programs.ts';
+import { hostPackage, oldPackages, versionIn } from '../../../common/pure/host/host-programs.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { snapEngine } from '../../../common/pure/snap-engine.ts';
+import { snapEngine } from '../../../common/pure/docker/snap-engine.ts';
 import type {
   DataPlaneFacts,
   DiskFacts,

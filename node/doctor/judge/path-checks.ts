@@ -1,5 +1,5 @@
 // The checks of the paths between nodes. A finding belongs to the receiver and names the senders.
-import { peerPort, tunnelDevice } from '../../../common/pure/data-plane.ts';
+import { peerPort, tunnelDevice } from '../../../common/pure/net/data-plane.ts';
 import { newProbeArrival, type ProbeArrival } from '../../../proto/gen/diagnosis.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { isMixed, natVerdict } from './nat.ts';
@@ -17,7 +17,7 @@ import {
   type Observation,
   type Verdict,
 } from './observation.ts';
-import { networkMtuRemedy, portRemedy } from '../../../common/pure/path-diagnosis.ts';
+import { networkMtuRemedy, portRemedy } from '../../../common/pure/net/path-diagnosis.ts';
 import { hasTunnel, isSpareTunnel, lacksWireGuard, noWireGuard, reportedMtu } from './tunnels.ts';
 import { probedSizeUpTo } from './mtu-ladder.ts';
 

@@ -1,5 +1,5 @@
 // The part of the check `kernel` that concerns standbys. A node without a pair needs no DRBD.
-import { missingDrbdText } from '../../../common/pure/newest-kernel.ts';
+import { missingDrbdText } from '../../../common/pure/host/newest-kernel.ts';
 import { fail, on, type Finding, type Observation } from './observation.ts';
 
 export function judgeDrbd({ nodes }: Observation): Finding[] {

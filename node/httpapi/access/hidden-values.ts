@@ -1,7 +1,7 @@
 // Keeps from the roles below `operator` the parts of a spec that carry passwords. It hides whole fields, so it needs no list of values,
 // and also covers a value that has changed since the deploy or is part of a URL.
 import { type ApiRole, hasRole } from '../../../common/pure/access/api-roles.ts';
-import { BackupLabel, filesLabel, HookLabel } from '../../../common/pure/labels.ts';
+import { BackupLabel, filesLabel, HookLabel } from '../../../common/pure/labels/labels.ts';
 import { withoutOutput, withoutValues } from '../../../common/pure/access/private-text.ts';
 import { type Caller, requireRole } from '../../../manager/access/roles/require-role.ts';
 import type { ContainerSpec, ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';

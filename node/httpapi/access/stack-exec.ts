@@ -1,7 +1,7 @@
 // What a stack token may do inside its containers. Other operators may not enter a container at all.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
-import { isNamed } from '../../../common/pure/json.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
+import { isNamed } from '../../../common/pure/text/json.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { readJsonBody } from '../body.ts';

@@ -1,4 +1,4 @@
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import type { Call } from '../call.ts';

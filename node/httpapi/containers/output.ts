@@ -1,4 +1,4 @@
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { encodeText } from '../reply.ts';
 

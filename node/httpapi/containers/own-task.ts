@@ -1,9 +1,9 @@
 // What a node checks before a manager's request reaches its engine.
-import { newestApiVersion } from '../../../common/pure/engine-versions.ts';
+import { newestApiVersion } from '../../../common/pure/docker/engine-versions.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import type { ContainerRequest } from '../../../proto/gen/containers.ts';
-import type { JsonObject } from '../../../common/pure/json.ts';
+import type { JsonObject } from '../../../common/pure/text/json.ts';
 import { readEngine } from '../engine-calls.ts';
 import type { EngineHttp } from '../engine-port.ts';
 import { objectAt, parseObject } from '../shapes/container-networks.ts';

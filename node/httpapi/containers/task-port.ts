@@ -1,9 +1,9 @@
 // Where a node connects for `shoal port-forward`, and why a connection was refused.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
-import type { JsonObject } from '../../../common/pure/json.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
+import type { JsonObject } from '../../../common/pure/text/json.ts';
 import { objectAt } from '../shapes/container-networks.ts';
-import type { Listener } from '../../../common/pure/listeners.ts';
+import type { Listener } from '../../../common/pure/net/listeners.ts';
 
 /** The name of the stream handler. See `PortRequest` in `proto/containers.proto`. */
 export const portStreamName = 'task-port';

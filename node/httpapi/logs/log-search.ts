@@ -2,7 +2,7 @@
 import type { LogFilter, LogLineMessage, LogMessage } from '../../../proto/ports/cluster-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { plainLogText } from '../../../proto/streams/log-filter.ts';
 import type { FoundLine, LogSearch, MissingLogs } from '../../../proto/http/log-search.ts';

@@ -1,7 +1,7 @@
 import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339, parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type {
   LogFilter,
   LogLineMessage,

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
-import { isJsonObject, type JsonObject } from '../../../common/pure/json.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
+import { isJsonObject, type JsonObject } from '../../../common/pure/text/json.ts';
 import type { BridgedNetwork, ContainerAttachments } from '../../../worker/attachments/port.ts';
 import { readBody, readJsonBody } from '../body.ts';
 import type { Route } from '../call.ts';

@@ -1,11 +1,11 @@
 import type { LocationRequest } from '../../../proto/ports/node-control.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { defaultListenAddress } from '../../../common/pure/node-address.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { defaultListenAddress } from '../../../common/pure/net/node-address.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import type { ClusterRestoreRequest } from '../../../proto/http/cluster-restore.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { ResponseOf } from '../../../proto/http/shoal-routes.ts';
 import type { Call, Route } from '../call.ts';
 import type { Response } from '../http.ts';

@@ -1,7 +1,7 @@
 // Keeps Docker Compose away from a project that is deployed as a stack, because both use the same volumes.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
-import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/pure/json.ts';
+import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
+import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/pure/text/json.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ContainerAttachments } from '../../../worker/attachments/port.ts';
 import { readBody } from '../body.ts';

@@ -1,5 +1,5 @@
-import { JsonFields } from '../../../common/pure/json-fields.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
+import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { Route } from '../call.ts';
 import { decodeJson, relayAnswer, sender, type EngineCalls } from '../engine-calls.ts';

@@ -1,9 +1,9 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
+import { isOverlay, isPredefinedNetwork } from '../../../common/pure/net/network-kinds.ts';
 import { newNodeNetwork, type NodeNetwork } from '../../../proto/gen/dispatcher.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
-import { isJsonObject, parseExactJson } from '../../../common/pure/json.ts';
-import type { JsonObject, JsonValue } from '../../../common/pure/json.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
+import { isJsonObject, parseExactJson } from '../../../common/pure/text/json.ts';
+import type { JsonObject, JsonValue } from '../../../common/pure/text/json.ts';
 import type { AttachmentSpec } from '../../../proto/gen/specs.ts';
 import type { BridgedNetwork } from '../../../worker/attachments/port.ts';
 import type { Call, Route } from '../call.ts';

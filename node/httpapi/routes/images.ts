@@ -1,5 +1,5 @@
 import { invalid } from '../../../common/pure/errors.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { ImageUpload, LayerSearch, Push } from '../../../proto/ports/image-api.ts';
 import type { PushLine } from '../../../proto/http/images.ts';
 import type { Route } from '../call.ts';

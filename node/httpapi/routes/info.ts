@@ -1,10 +1,10 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
 import type { NodeControl, NodeFacts } from '../../../proto/ports/node-control.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
 import { writeCluster } from '../shapes/cluster.ts';
-import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/json.ts';
+import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/text/json.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import type { Route } from '../call.ts';
 import { managerNotReady, swarmLocked } from '../errors.ts';

@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { parseCidr, subnetsOverlap } from '../../../common/pure/ipv4.ts';
+import { parseCidr, subnetsOverlap } from '../../../common/pure/net/ipv4.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
 import type { HostNetwork } from '../../../proto/gen/objects.ts';
 import type { ManagerInfo, ManagerList } from '../../../proto/http/managers.ts';
@@ -8,7 +8,7 @@ import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { shoalRoute } from '../shoal-route.ts';
 import { deadlines } from '../../deadlines.ts';
-import { deviceWith } from '../../../common/pure/host-formats.ts';
+import { deviceWith } from '../../../common/pure/host/host-formats.ts';
 
 const unroutedBlocks = [
   '10.0.0.0/8',

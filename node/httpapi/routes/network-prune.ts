@@ -1,8 +1,8 @@
-import { formatDuration, parseDuration } from '../../../common/pure/duration.ts';
+import { formatDuration, parseDuration } from '../../../common/pure/time/duration.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { isPredefinedNetwork, networkIdLabel } from '../../../common/pure/network-kinds.ts';
+import { isPredefinedNetwork, networkIdLabel } from '../../../common/pure/net/network-kinds.ts';
 import type { ClusterApi, Filters } from '../../../proto/ports/cluster-api.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { Call } from '../call.ts';
 import { decodeJson, type EngineCalls, relayAnswer } from '../engine-calls.ts';
 import { EngineNetworks } from '../engine-networks.ts';

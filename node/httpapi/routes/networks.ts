@@ -1,7 +1,7 @@
 import { invalid, ShoalError, isShoalError } from '../../../common/pure/errors.ts';
-import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
-import { decodeUtf8 } from '../../../common/pure/utf8.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { isOverlay, isPredefinedNetwork } from '../../../common/pure/net/network-kinds.ts';
+import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
 import { requireRole } from '../../../manager/access/roles/require-role.ts';
 import { readJsonBody } from '../body.ts';

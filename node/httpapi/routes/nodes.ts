@@ -2,7 +2,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { releaseOf } from '../../../manager/store/levels.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { deadlines } from '../../deadlines.ts';
 import { readNodeSpec, writeNode } from '../shapes/node.ts';
 import { requireRole } from '../../../manager/access/roles/require-role.ts';

@@ -1,5 +1,5 @@
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { Project, ReleaseCaller, StackApi } from '../../../proto/ports/stack-api.ts';
 import { authorizeRemoval } from '../../../manager/access/roles/operator-services.ts';
 import { authorizeEntry } from '../access/stack-exec.ts';

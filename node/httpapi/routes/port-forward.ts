@@ -2,7 +2,7 @@ import type { ByteStream, NodeConnection } from '../../../common/ports/streams.t
 import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { Channels } from '../../../proto/streams/channels.ts';
 import { FramedStream } from '../../../proto/streams/framed-stream.ts';
 import { closeFrame } from '../../../proto/streams/frames.ts';

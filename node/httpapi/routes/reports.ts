@@ -1,6 +1,6 @@
-import { parseDuration } from '../../../common/pure/duration.ts';
+import { parseDuration } from '../../../common/pure/time/duration.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { type HistoryRange, historyRanges } from '../../../common/pure/history-ranges.ts';
+import { type HistoryRange, historyRanges } from '../../../common/pure/time/history-ranges.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, flagParameter, type Query, timeParameter } from '../query.ts';

@@ -1,6 +1,6 @@
 import type { SecretApi, SecretView } from '../../../proto/ports/secret-api.ts';
-import { fileKinds, type FileKind } from '../../../common/pure/file-references.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { fileKinds, type FileKind } from '../../../common/pure/docker/file-references.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { readJsonBody } from '../body.ts';
 import type { Route, RouteHandler } from '../call.ts';
 import type { ListReplies } from '../list-reply.ts';

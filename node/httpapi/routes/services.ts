@@ -8,7 +8,7 @@ import {
   adjustWithoutApiVersion,
   legacyNetworksUntil,
 } from '../../../proto/http/api-gates.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { readServiceSpec } from '../shapes/service-spec-reader.ts';
 import { writeService } from '../shapes/service.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';

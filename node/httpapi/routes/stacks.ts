@@ -1,7 +1,7 @@
 import type { Project, ReleaseCaller, StackApi } from '../../../proto/ports/stack-api.ts';
 import { invalid } from '../../../common/pure/errors.ts';
-import { isOverlay } from '../../../common/pure/network-kinds.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { RollbackRequest, StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
 import { hideInSpec, seesValues } from '../access/hidden-values.ts';
 import {

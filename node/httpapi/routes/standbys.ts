@@ -1,5 +1,5 @@
 import { invalid } from '../../../common/pure/errors.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { standbyBytes, standbySizeRange } from '../../../common/pure/standby/standby-size.ts';
 import type { StandbyRequest } from '../../../proto/http/standbys.ts';

@@ -3,8 +3,8 @@ import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { InitRequest, JoinRequest } from '../../../proto/ports/node-control.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { readClusterSpec, readGivenRoot, writeCluster } from '../shapes/cluster.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
-import { isJsonObject, type JsonValue } from '../../../common/pure/json.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
+import { isJsonObject, type JsonValue } from '../../../common/pure/text/json.ts';
 import { refuseUnsupportedCluster } from '../../../proto/http/unsupported.ts';
 import { availabilityNames } from '../shapes/enum-names.ts';
 import { readJsonBody } from '../body.ts';
@@ -15,7 +15,7 @@ import { booleanParameter, flagParameter, versionParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
 import { deadlines } from '../../deadlines.ts';
 import { shoalRoute } from '../shoal-route.ts';
-import { checkClusterName } from '../../../common/pure/cluster-name.ts';
+import { checkClusterName } from '../../../common/pure/cluster/cluster-name.ts';
 
 /** `/swarm` and `/shoal/cluster`: the cluster itself, and this node's membership. */
 export function swarmRoutes(parts: ApiParts): readonly Route[] {

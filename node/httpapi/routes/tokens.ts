@@ -1,9 +1,9 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { apiRoles, isApiRole } from '../../../common/pure/access/api-roles.ts';
 import { invalid } from '../../../common/pure/errors.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { TokenRequest, TokenView } from '../../../proto/ports/token-api.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { ApiToken, NewToken, NewTokenRequest } from '../../../proto/http/tokens.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';

@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { maxTreeBytes } from '../../../common/pure/stacks/file-tree.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/json.ts';
+import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/text/json.ts';
 import type { Route } from '../call.ts';
 import type { EngineCalls } from '../engine-calls.ts';
 import type { ApiParts, ProductInfo } from '../parts.ts';

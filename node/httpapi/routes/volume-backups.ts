@@ -1,6 +1,6 @@
 import type { VolumeBackupApi } from '../../../proto/ports/volume-backup-api.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { RestoreRequest, SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
 import type { UndoRequest } from '../../../proto/http/volume-restores.ts';
 import type { Route } from '../call.ts';

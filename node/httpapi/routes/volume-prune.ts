@@ -1,5 +1,5 @@
 import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { VolumeRemovals } from '../../../proto/ports/volume-host.ts';
 import type { Call, Route } from '../call.ts';
 import {

@@ -1,5 +1,5 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { Route } from '../call.ts';
 import { relayAnswer, type EngineCalls } from '../engine-calls.ts';
 import type { ApiParts } from '../parts.ts';

@@ -1,7 +1,7 @@
 import type { VolumeApi, VolumeQuery, VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { invalid } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
 import type { VolumeChange } from '../../../proto/http/volumes.ts';
 import { requireRole } from '../../../manager/access/roles/require-role.ts';

@@ -1,5 +1,5 @@
 import type { NodeView, ServiceView, TaskView } from '../../../proto/ports/cluster-api.ts';
-import { openCanary } from '../../../manager/specs/open-canary.ts';
+import { openCanary } from '../../../manager/specs/services/open-canary.ts';
 import { isStopped } from '../../../manager/store/replicas.ts';
 import { JobRunState, NodeState, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
 import type {
@@ -16,7 +16,7 @@ import {
   roleNames,
   updateStateNames,
 } from './enum-names.ts';
-import { bracketed } from '../../../common/pure/port-addresses.ts';
+import { bracketed } from '../../../common/pure/net/port-addresses.ts';
 import { isShownAsleep } from './service.ts';
 import type { ServiceCondition } from '../../../proto/http/conditions.ts';
 import { runStateNames } from './job.ts';

@@ -2,14 +2,14 @@ import type { GivenRoot } from '../../../proto/ports/cluster-api.ts';
 import { type ClusterLifecycle } from '../../../proto/gen/objects.ts';
 import { type ClusterSpec, newClusterSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { readLogDriver, writeLogDriver } from './log-driver.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { writeTlsInfo } from './node.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
-import { jsonInteger } from '../../../common/pure/wide-integer.ts';
+import { jsonInteger } from '../../../common/pure/text/wide-integer.ts';
 
 /** The cluster, without its join tokens. */
 export interface ShownCluster {

@@ -1,6 +1,6 @@
-import { isJsonObject, isNamed, parseExactJson } from '../../../common/pure/json.ts';
-import type { JsonObject, JsonValue } from '../../../common/pure/json.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { isJsonObject, isNamed, parseExactJson } from '../../../common/pure/text/json.ts';
+import type { JsonObject, JsonValue } from '../../../common/pure/text/json.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { BridgedNetwork, EndpointRequest } from '../../../worker/attachments/port.ts';
 
 /** Cluster networks by the name, id or id prefix that a request uses for them. */

@@ -1,5 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { isNameServer } from '../../../common/pure/name-server.ts';
+import { isNameServer } from '../../../common/pure/net/name-server.ts';
 import {
   type ContainerSpec,
   type DnsConfig,
@@ -13,7 +13,7 @@ import {
   newUlimit,
   type Ulimit,
 } from '../../../proto/gen/specs.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { readFileReferences } from './file-references.ts';
 import { readPrivileges } from './privileges.ts';
 import { mountTypeNames } from './enum-names.ts';

@@ -1,4 +1,4 @@
-import { isNameServer } from '../../../common/pure/name-server.ts';
+import { isNameServer } from '../../../common/pure/net/name-server.ts';
 import {
   type ContainerSpec,
   type HealthConfig,
@@ -6,13 +6,13 @@ import {
   MountType,
 } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-specs.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { isEmptyRecord, omit } from '../../../proto/http/omit.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { writeFileReferences } from './file-references.ts';
 import { writePrivileges } from './privileges.ts';
 import { mountTypeNames, enumName } from './enum-names.ts';
-import { jsonInteger } from '../../../common/pure/wide-integer.ts';
+import { jsonInteger } from '../../../common/pure/text/wide-integer.ts';
 
 /** Formats a ContainerSpec for the Docker API. Registry credentials are never included. */
 export function writeContainerSpec(container: ContainerSpec): JsonRecord {

@@ -1,7 +1,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { newFileReference, type FileReference } from '../../../proto/gen/specs.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { omit } from '../../../proto/http/omit.ts';
 
 /** The kind of file, spelled as in the Docker API's field names. */

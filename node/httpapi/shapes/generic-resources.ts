@@ -1,6 +1,6 @@
 import { newGenericResource, type GenericResource } from '../../../proto/gen/specs.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { omit } from '../../../proto/http/omit.ts';
 
 /** Reads the `GenericResources` of a task's reservations. */

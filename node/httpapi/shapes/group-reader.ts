@@ -1,5 +1,5 @@
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { ReleaseGroup } from '../../../proto/http/release-request.ts';
 
 /** Characters of one service's links, which are stored in its spec. */

@@ -1,4 +1,4 @@
-import { optionalTime } from '../../../common/pure/rfc3339.ts';
+import { optionalTime } from '../../../common/pure/time/rfc3339.ts';
 import type { ServiceView } from '../../../proto/ports/cluster-api.ts';
 import { JobRunState, JobTrigger, type JobRun } from '../../../proto/gen/objects.ts';
 import type { Job, JobRunInfo } from '../../../proto/http/jobs.ts';

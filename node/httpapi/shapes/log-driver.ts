@@ -1,6 +1,6 @@
 import { type LogDriver, newLogDriver } from '../../../proto/gen/specs.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { omit } from '../../../proto/http/omit.ts';
 
 /** Reads a log driver's `{Name, Options}`. @throws ShoalError `invalidArgument {field}` */

@@ -4,13 +4,13 @@ import {
   newNetworkAttachmentConfig,
   newNetworkSpec,
 } from '../../../proto/gen/specs.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import {
   encryptedOption,
   isOverlay,
   mtuOption,
   vxlanOption,
-} from '../../../common/pure/network-kinds.ts';
+} from '../../../common/pure/net/network-kinds.ts';
 import { notSupportedYet } from '../../../proto/http/unsupported.ts';
 
 /** True when a create request is for a network of the cluster, false when it is for the local engine. */

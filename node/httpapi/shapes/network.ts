@@ -1,9 +1,9 @@
-import { isOverlay, vxlanOption } from '../../../common/pure/network-kinds.ts';
-import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { isOverlay, vxlanOption } from '../../../common/pure/net/network-kinds.ts';
+import { formatRfc3339, parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { NodeNetwork } from '../../../proto/gen/dispatcher.ts';
 import { type NetworkAllocation, newNetworkAllocation } from '../../../proto/gen/objects.ts';
 import { type NetworkSpec, newNetworkSpec } from '../../../proto/gen/specs.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
 

@@ -1,7 +1,7 @@
 import type { NodeDescription } from '../../../proto/gen/objects.ts';
 import { newNodeSpec, type NodeSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { writeMeta } from '../../../proto/http/meta.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';

@@ -1,9 +1,9 @@
-import { decodeBase64 } from '../../../common/pure/base64.ts';
+import { decodeBase64 } from '../../../common/pure/text/base64.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { decodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
 import { encodePrivileges, newPrivileges, type Privileges } from '../../../proto/gen/specs.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
-import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/json.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
+import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/text/json.ts';
 import { omit } from '../../../proto/http/omit.ts';
 
 /**

@@ -2,9 +2,9 @@ import type { AcmeChange, RouteSettingsChange } from '../../../proto/ports/route
 import { limits } from '../../../common/pure/limits.ts';
 import { directoryOf } from '../../../manager/https/acme-settings.ts';
 import { newAcmeSettings, type RouteSettings } from '../../../proto/gen/specs.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { RouteConfig, RouteConfigChange } from '../../../proto/http/routes.ts';
-import { trustedList, parseTrustedList } from '../../../common/pure/trusted-proxies.ts';
+import { trustedList, parseTrustedList } from '../../../common/pure/routes/trusted-proxies.ts';
 
 /** Reads the settings that a request changes. A missing field keeps its value. */
 export function readRouteSettings(

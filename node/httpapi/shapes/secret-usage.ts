@@ -1,10 +1,14 @@
 import type { ServiceView } from '../../../proto/ports/cluster-api.ts';
 import type { SecretView } from '../../../proto/ports/secret-api.ts';
-import { type FileKind, fileKinds, fileReferences } from '../../../common/pure/file-references.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import {
+  type FileKind,
+  fileKinds,
+  fileReferences,
+} from '../../../common/pure/docker/file-references.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { SecretUsage } from '../../../proto/http/secret-usage.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 
 /** Lists the secrets and then the configs, each with the services whose current spec refers to it. */
 export function secretUsage(

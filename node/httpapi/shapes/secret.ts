@@ -1,9 +1,9 @@
 import type { SecretInput, SecretView } from '../../../proto/ports/secret-api.ts';
-import { decodeBase64 } from '../../../common/pure/base64.ts';
+import { decodeBase64 } from '../../../common/pure/text/base64.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { newSecretSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { writeMeta } from '../../../proto/http/meta.ts';
 import { textRecord } from '../../../proto/http/omit.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';

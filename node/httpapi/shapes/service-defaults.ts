@@ -9,7 +9,7 @@ import {
   type TaskSpec,
   type UpdateConfig,
 } from '../../../proto/gen/specs.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { writeServiceSpec, writeTaskTemplate } from './service-spec-writer.ts';
 
 const second = 1_000_000_000;

@@ -31,7 +31,7 @@ import {
 } from '../../../proto/gen/specs.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { readContainerSpec } from './container-spec-reader.ts';
-import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { readLogDriver } from './log-driver.ts';
 import { hasLegacyNetworks, readServiceNetworks } from './network-reader.ts';
 import {
@@ -43,7 +43,7 @@ import {
   updateOrderNames,
 } from './enum-names.ts';
 import { readGenericResources } from './generic-resources.ts';
-import { everyAddress } from '../../../common/pure/port-addresses.ts';
+import { everyAddress } from '../../../common/pure/net/port-addresses.ts';
 
 /** The `Runtime` value of a container task. */
 export const containerRuntime = 'container';

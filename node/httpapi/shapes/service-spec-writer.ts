@@ -11,7 +11,7 @@ import type {
 import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { writeContainerSpec } from './container-spec-writer.ts';
 import type * as Docker from '../../../proto/http/docker-specs.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { writeLogDriver } from './log-driver.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
 import { containerRuntime } from './service-spec-reader.ts';
@@ -24,7 +24,7 @@ import {
   updateOrderNames,
   enumName,
 } from './enum-names.ts';
-import { jsonInteger } from '../../../common/pure/wide-integer.ts';
+import { jsonInteger } from '../../../common/pure/text/wide-integer.ts';
 import { writeGenericResources } from './generic-resources.ts';
 
 /** A ServiceSpec as the Docker API shows it. */

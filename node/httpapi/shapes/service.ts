@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import {
   type ServiceEndpoint,
   type ServiceJob,
@@ -8,7 +8,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
-import type { JsonRecord } from '../../../common/pure/json.ts';
+import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { omit } from '../../../proto/http/omit.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';

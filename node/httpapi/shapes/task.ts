@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { type TaskAddress, taskStateName, type TaskStatus } from '../../../proto/gen/objects.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
 import { writeMeta } from '../../../proto/http/meta.ts';

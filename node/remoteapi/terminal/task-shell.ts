@@ -5,7 +5,7 @@ import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { awaitWithin, withDeadline } from '../../../common/run/deadline.ts';
-import type { JsonObject } from '../../../common/pure/json.ts';
+import type { JsonObject } from '../../../common/pure/text/json.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
 import type { TerminalEnd, TerminalSize } from '../../../proto/http/terminal.ts';
 import { requireRole } from '../../../manager/access/roles/require-role.ts';

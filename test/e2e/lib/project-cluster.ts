@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, vi } from 'vitest';
 
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { Problem, ProblemKind } from '../../../proto/http/problems.ts';
 import type { Host } from '../../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';

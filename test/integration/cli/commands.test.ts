@@ -7,7 +7,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import { belowFloor } from '../../../common/pure/feature-levels.ts';
+import { belowFloor } from '../../../common/pure/cluster/feature-levels.ts';
 import { infoJson, nodeJson, serviceJson, taskJson } from '../../lib/cli/cli-objects.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { type Outcome, runShoal } from './lib/run.ts';

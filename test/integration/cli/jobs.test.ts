@@ -1,7 +1,7 @@
 /** Shows what the real command sends and prints for jobs: `job ls`, `history` and `run`, and `service create` and `scale`. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { scheduledJobWarning } from '../../../common/pure/label-warnings.ts';
+import { scheduledJobWarning } from '../../../common/pure/labels/label-warnings.ts';
 import { serviceJson, taskJson } from '../../lib/cli/cli-objects.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';

@@ -14,7 +14,7 @@ import { runPortForward } from '../../../cli/commands/task/port-forward.ts';
 import { listenOnLoopback } from '../../../cli/commands/task/platform/loopback-listener.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import { FramedStream } from '../../../proto/streams/framed-stream.ts';
 import { memoryConnection } from '../../../common/run/rpc/memory-connection.ts';
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { planReports } from '../../../manager/agents/dispatcher/status-reports.ts';
-import { taskCode } from '../../../manager/specs/task-code.ts';
+import { taskCode } from '../../../manager/specs/tasks/task-code.ts';
 import { whyUnplaced } from '../../../manager/store/task-state.ts';
 import { newTaskStatus, TaskState } from '../../../proto/gen/objects.ts';
 import { reportOf, statusIn } from '../../../worker/agent/task-reports.ts';

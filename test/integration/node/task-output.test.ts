@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 
-import { healthNote } from '../../../common/pure/health-note.ts';
+import { healthNote } from '../../../common/pure/docker/health-note.ts';
 import { runSteps } from '../../../common/pure/steps.ts';
 import { clusterEvents } from '../../../manager/controlapi/events/cluster-events.ts';
 import { taskView } from '../../../manager/controlapi/tasks/task-view.ts';

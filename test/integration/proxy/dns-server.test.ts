@@ -9,7 +9,7 @@ import dnsPacket, { type DecodedPacket, type Packet } from 'dns-packet';
 import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { NodeClock } from '../../../common/platform/clock.ts';
-import { noDnsSettings } from '../../../common/pure/resolv-conf.ts';
+import { noDnsSettings } from '../../../common/pure/net/resolv-conf.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { NameTable } from '../../../worker/proxy/name-table.ts';
 import { Forwarder } from '../../../worker/proxy/process/dns/forwarder.ts';

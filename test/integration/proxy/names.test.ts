@@ -1,6 +1,6 @@
 // Service names through the real proxy process. Only known names are asked, so no query reaches the resolvers of this machine.
 import { describe, expect, it } from 'vitest';
-import { dnsPort } from '../../../common/pure/data-plane.ts';
+import { dnsPort } from '../../../common/pure/net/data-plane.ts';
 import { newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
 import { askTcp, askUdp, dataOf, ownLoopback, queryOf } from '../../lib/peers/dns-client.ts';
 import {

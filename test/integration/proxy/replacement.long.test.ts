@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { dnsPort } from '../../../common/pure/data-plane.ts';
+import { dnsPort } from '../../../common/pure/net/data-plane.ts';
 import { proxyFiles } from '../../../worker/proxy/process/files.ts';
 import { askUdp, dataOf, ownLoopback, queryOf } from '../../lib/peers/dns-client.ts';
 import { completeUpdate, localNode, localServiceOf } from '../../lib/worker/network-state.ts';

@@ -1,5 +1,5 @@
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
-import type { JsonValue } from '../../../common/pure/json.ts';
+import type { JsonValue } from '../../../common/pure/text/json.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { readClusterSpec } from '../../../node/httpapi/shapes/cluster.ts';
 import {

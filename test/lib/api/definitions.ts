@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import { parse } from 'yaml';
 
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/pure/json.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
+import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/pure/text/json.ts';
 import { referencePath } from '../reference-files.ts';
 import { definitionsId, mapSchemas, resolved, strictSchema } from './strict-schema.ts';
 

@@ -1,4 +1,4 @@
-import type { JsonObject, JsonValue } from '../../../common/pure/json.ts';
+import type { JsonObject, JsonValue } from '../../../common/pure/text/json.ts';
 import { requestTarget } from '../../../node/httpapi/target.ts';
 import type { Answered } from './definitions.ts';
 import { serviceSamples, valueAt, withValue } from './spec-samples.ts';

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/pure/json.ts';
+import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/pure/text/json.ts';
 
 /**
  * A sample value for a spec field, with its expected handling: stored and echoed, refused as

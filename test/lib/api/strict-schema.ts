@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/pure/json.ts';
+import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/pure/text/json.ts';
 
 /** The schema id under which the validator knows all of Docker's API type definitions. */
 export const definitionsId = 'definitions';

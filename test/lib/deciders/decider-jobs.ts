@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { jobRunStateName, type ServiceJob } from '../../../proto/gen/objects.ts';
 
 /** Describes a job as text: one line for each run, then the state of its cron schedule. */

@@ -3,7 +3,7 @@ import type { Decider, Draft } from '../../../manager/store/decider.ts';
 import type { TaskRow } from '../../../manager/store/rows.ts';
 import { stampIds } from '../../../manager/loop/stamp.ts';
 import { RowBudget } from '../../../manager/loop/row-budget.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
+import { Capability } from '../../../common/pure/cluster/capabilities.ts';
 import { seededRandom, type Random } from '../../../common/pure/random.ts';
 import { jobAfterDeploy } from '../../../manager/controlapi/services/job.ts';
 import { statusOps } from '../../../manager/controlapi/services/update.ts';

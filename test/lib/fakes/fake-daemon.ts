@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { floorRelease } from '../../../common/pure/feature-levels.ts';
+import { floorRelease } from '../../../common/pure/cluster/feature-levels.ts';
 import { errorCodeHeader } from '../../../proto/http/error-codes.ts';
 
 /** An HTTP request that the fake daemon received. */

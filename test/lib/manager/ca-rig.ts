@@ -1,4 +1,4 @@
-import { floorLevel } from '../../../common/pure/feature-levels.ts';
+import { floorLevel } from '../../../common/pure/cluster/feature-levels.ts';
 import { NodeEntropy } from '../../../common/platform/entropy.ts';
 import { proveKey } from '../../../common/platform/tls/key-proof.ts';
 import type { ClusterRotations } from '../../../proto/ports/cluster-api.ts';

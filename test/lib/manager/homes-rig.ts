@@ -1,5 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { operationErrorCode } from '../../../common/pure/older-texts.ts';
+import { operationErrorCode } from '../../../common/pure/cluster/older-texts.ts';
 import { removeServiceChange } from '../../../manager/controlapi/services/service.ts';
 import { standardDeciders } from '../../../manager/deciders.ts';
 import { failOperation, putOperation, setHome } from '../../../manager/volumes/rules/changes.ts';

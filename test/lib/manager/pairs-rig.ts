@@ -1,4 +1,4 @@
-import { Capability } from '../../../common/pure/capabilities.ts';
+import { Capability } from '../../../common/pure/cluster/capabilities.ts';
 import { putHome } from '../../../manager/volumes/rules/changes.ts';
 import { changePairs } from '../../../manager/standby/rules/transitions.ts';
 import {

@@ -9,9 +9,9 @@ import { OneOffDecider } from '../../../manager/stacks/one-offs/one-off-decider.
 import { standardDeciders } from '../../../manager/deciders.ts';
 import { assignmentOf } from '../../../manager/agents/dispatcher/assignment.ts';
 import { identityChange } from '../../../manager/agents/dispatcher/slot-identity.ts';
-import { suspendedError } from '../../../common/pure/restart-rules.ts';
+import { suspendedError } from '../../../common/pure/docker/restart-rules.ts';
 import { inPlaceOf } from '../../../manager/agents/dispatcher/in-place.ts';
-import { isStoppedForReboot } from '../../../manager/specs/exits.ts';
+import { isStoppedForReboot } from '../../../manager/specs/tasks/exits.ts';
 import { newestLevel } from '../../../manager/store/levels.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { PendingView } from '../../../manager/store/pending-view.ts';
@@ -33,7 +33,7 @@ import {
   VolumeOperationState,
 } from '../../../proto/gen/objects.ts';
 import { newClusterSpec, newNetworkSpec, newPlatform } from '../../../proto/gen/specs.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { foundIdentity, isSettled } from '../../../worker/task/image-volumes.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
 import { DeciderRig } from '../deciders/decider-rig.ts';

@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest';
 
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { operationErrorCode } from '../../../common/pure/older-texts.ts';
+import { operationErrorCode } from '../../../common/pure/cluster/older-texts.ts';
 import { RestoreDriver } from '../../../manager/backups/cluster-restore/restore-driver.ts';
 import { describeRestore } from '../../../manager/backups/cluster-restore/restore-plan.ts';
 import { beginRestore } from '../../../manager/backups/cluster-restore/restore-record.ts';

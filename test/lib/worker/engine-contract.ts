@@ -8,7 +8,7 @@ import type {
   NetworkCreateBody,
 } from '../../../common/ports/engine-api.ts';
 import { isShoalError, type ErrorCodeName } from '../../../common/pure/errors.ts';
-import { decodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
 
 /**
  * The engine under contract test. It starts with the test image and no test containers or networks.

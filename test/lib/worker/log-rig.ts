@@ -3,7 +3,7 @@ import type { RpcChannel, RpcHandler } from '../../../common/ports/rpc.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
-import { decodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import type { MemoryRpcChannel } from '../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';

@@ -1,6 +1,6 @@
 /** The simulator's own model of an update that waits for addresses. */
 import { asId } from '../../../common/pure/ids.ts';
-import { parseCidr, subnetSize } from '../../../common/pure/ipv4.ts';
+import { parseCidr, subnetSize } from '../../../common/pure/net/ipv4.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isLive, isPlaced } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';

@@ -1,5 +1,5 @@
-import { equalBytes } from '../../../common/pure/bytes.ts';
-import { nodeMatcher } from '../../../manager/specs/constraint.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
+import { nodeMatcher } from '../../../manager/specs/nodes/constraint.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { isActiveRun } from '../../../manager/store/job.ts';
 import { replicasOf } from '../../../manager/store/replicas.ts';

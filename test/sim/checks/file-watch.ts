@@ -1,4 +1,4 @@
-import { containerPath, fileReferences } from '../../../common/pure/file-references.ts';
+import { containerPath, fileReferences } from '../../../common/pure/docker/file-references.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { TaskRow } from '../../../manager/store/rows.ts';
 import { isLive, isPlaced } from '../../../manager/store/task-state.ts';

@@ -1,6 +1,6 @@
 // Checks invariants N6 and N7: after convergence, the kernel and the DNS zone of every node agree
 // with the store.
-import { parseCidr, parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
+import { parseCidr, parseIpv4, subnetContains } from '../../../common/pure/net/ipv4.ts';
 import { isMember } from '../../../manager/agents/dispatcher/overlay-set.ts';
 import { networkBucket } from '../../../manager/store/buckets.ts';
 import type { NetworkRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
@@ -8,7 +8,7 @@ import { isPlaced, isTerminal } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { EndpointMode } from '../../../proto/gen/specs.ts';
-import { networkIdLabel } from '../../../common/pure/network-kinds.ts';
+import { networkIdLabel } from '../../../common/pure/net/network-kinds.ts';
 import type { SimNode } from '../machines/sim-node.ts';
 import { withoutPrefix } from './holders.ts';
 import { topologyOf } from '../../../manager/agents/dispatcher/topology.ts';

@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { shownError } from '../../../manager/orchestrator/slot/hold-reason.ts';
-import { nodeMatcher } from '../../../manager/specs/constraint.ts';
+import { nodeMatcher } from '../../../manager/specs/nodes/constraint.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isPlaced } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';

@@ -1,10 +1,10 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { parseCidr, subnetSize } from '../../../common/pure/ipv4.ts';
+import { parseCidr, subnetSize } from '../../../common/pure/net/ipv4.ts';
 import { serviceNamed } from '../../../manager/controlapi/services/service.ts';
 import { isRebalancing } from '../../../manager/orchestrator/rebalance/movable.ts';
 import { isInProgress } from '../../../manager/orchestrator/slot/update-state.ts';
 import { isPaused } from '../../../manager/orchestrator/update/update-status.ts';
-import { nodeMatcher } from '../../../manager/specs/constraint.ts';
+import { nodeMatcher } from '../../../manager/specs/nodes/constraint.ts';
 import { replicasOf } from '../../../manager/store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isPlaced, isTerminal, taskError } from '../../../manager/store/task-state.ts';

@@ -1,4 +1,4 @@
-import { cronOf } from '../../../manager/specs/cron-labels.ts';
+import { cronOf } from '../../../manager/specs/services/cron-labels.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { isActiveRun } from '../../../manager/store/job.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';

@@ -1,11 +1,11 @@
-import { fileReferences } from '../../../common/pure/file-references.ts';
+import { fileReferences } from '../../../common/pure/docker/file-references.ts';
 import {
   firstAddress,
   lastAddress,
   parseCidr,
   parseIpv4,
   subnetsOverlap,
-} from '../../../common/pure/ipv4.ts';
+} from '../../../common/pure/net/ipv4.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { NetworkRow, NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import type { AttachmentRow } from '../../../manager/store/tables/attachments.ts';

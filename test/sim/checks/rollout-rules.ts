@@ -1,4 +1,4 @@
-import { equalBytes } from '../../../common/pure/bytes.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
@@ -29,7 +29,7 @@ import type { TimeMap } from '../../../manager/store/time/stored-times.ts';
 import { stepAll } from './stepped.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 import { activeRelease, stackOf } from '../../../manager/stacks/rules/stack.ts';
-import { VerbLabel } from '../../../common/pure/labels.ts';
+import { VerbLabel } from '../../../common/pure/labels/labels.ts';
 
 /**
  * The longest time that a new task waits for the old task of its slot to stop, in milliseconds of

@@ -1,5 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { networkIdLabel } from '../../../common/pure/network-kinds.ts';
+import { networkIdLabel } from '../../../common/pure/net/network-kinds.ts';
 import type { FakeContainer } from '../../lib/fakes/engine/container.ts';
 import type { SimNode } from '../machines/sim-node.ts';
 import type { World } from '../world.ts';

@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { machineRefusalOf } from '../../../common/pure/machine-verdict.ts';
+import { machineRefusalOf } from '../../../common/pure/cluster/machine-verdict.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { newReadyRequest } from '../../../proto/gen/dispatcher.ts';
 import { newMachine } from '../../../proto/gen/objects.ts';

@@ -1,5 +1,5 @@
 import type { Random } from '../../../common/pure/random.ts';
-import { latestRun } from '../../../manager/specs/job.ts';
+import { latestRun } from '../../../manager/specs/services/job.ts';
 import { isActiveRun } from '../../../manager/store/job.ts';
 import type { ServiceRow } from '../../../manager/store/rows.ts';
 import { HttpClient } from './http-client.ts';

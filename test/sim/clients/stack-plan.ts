@@ -1,4 +1,4 @@
-import type { FileKind } from '../../../common/pure/file-references.ts';
+import type { FileKind } from '../../../common/pure/docker/file-references.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { goodImages, privateImage } from '../machines/images.ts';
 import { oneOf, type SimOptions } from '../runner/options.ts';

@@ -5,7 +5,7 @@ import {
   type DaemonApi,
 } from '../../../cli/commands/context.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { parseExactJson } from '../../../common/pure/json.ts';
+import { parseExactJson } from '../../../common/pure/text/json.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Response } from '../../../node/httpapi/http.ts';
 import { errorCodeHeader } from '../../../proto/http/error-codes.ts';

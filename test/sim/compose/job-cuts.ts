@@ -1,5 +1,5 @@
 import { outcomeOf } from '../../../manager/operations/table.ts';
-import { isScheduled } from '../../../manager/specs/cron-labels.ts';
+import { isScheduled } from '../../../manager/specs/services/cron-labels.ts';
 import { activeRelease, stackOf } from '../../../manager/stacks/rules/stack.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { isDown } from '../../../manager/store/node-status.ts';

@@ -1,7 +1,7 @@
 // Deploys and rolls back a guarded site while daemons, proxies and machines restart. Checks invariants G1 to G3 for each visit.
 import type { Random } from '../../../common/pure/random.ts';
-import { routeLookup } from '../../../manager/specs/access-guards.ts';
-import { servedRoutes } from '../../../manager/specs/routes.ts';
+import { routeLookup } from '../../../manager/specs/routes/access-guards.ts';
+import { servedRoutes } from '../../../manager/specs/routes/routes.ts';
 import { latestRelease } from '../../../manager/stacks/rules/stack.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { Visitor } from '../clients/visitor.ts';

@@ -1,6 +1,6 @@
 import { asId, newId, type ClusterId, type NodeId } from '../../../common/pure/ids.ts';
 import type { Random } from '../../../common/pure/random.ts';
-import { formatUnlockKey, unlockKeyBytes } from '../../../common/pure/unlock-key.ts';
+import { formatUnlockKey, unlockKeyBytes } from '../../../common/pure/cluster/unlock-key.ts';
 import type { Bootstrap } from '../../../manager/bootstrap/bootstrap.ts';
 import { newAuthorityKeys } from '../../../proto/gen/objects.ts';
 import { newClusterSpec, NodeAvailability } from '../../../proto/gen/specs.ts';

@@ -1,4 +1,4 @@
-import type { Calendar } from '../../../common/pure/calendar.ts';
+import type { Calendar } from '../../../common/pure/time/calendar.ts';
 
 const periodsMs = { '* * * * *': 60_000, '0 * * * *': 3_600_000, '0 0 * * *': 86_400_000 };
 

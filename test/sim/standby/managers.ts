@@ -1,4 +1,4 @@
-import { Capability } from '../../../common/pure/capabilities.ts';
+import { Capability } from '../../../common/pure/cluster/capabilities.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { topics, topicText } from '../../../cli/commands/help/render/topics.ts';
 import { buildProgram } from '../../../cli/program.ts';
-import { knownLabels } from '../../../common/pure/labels.ts';
+import { knownLabels } from '../../../common/pure/labels/labels.ts';
 import { questionKinds } from '../../../proto/http/plan-questions.ts';
 import { problemKinds } from '../../../proto/http/problems.ts';
 import { riskKinds } from '../../../proto/http/risks.ts';

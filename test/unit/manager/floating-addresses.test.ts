@@ -5,7 +5,7 @@ import { runAddressAdd } from '../../../cli/commands/address/addresses.ts';
 import { takeOver } from '../../../manager/backups/cluster-restore/restore.ts';
 import { AddressControl } from '../../../manager/controlapi/cluster/address-control.ts';
 import { addressFindings } from '../../../manager/reports/problems/addresses.ts';
-import { floatingGroups, isSameMember } from '../../../manager/specs/floating.ts';
+import { floatingGroups, isSameMember } from '../../../manager/specs/nodes/floating.ts';
 import { newAddressCheck } from '../../../proto/gen/floating.ts';
 import { newFloatingReport, newPortProbe, NodeState } from '../../../proto/gen/objects.ts';
 import { context } from '../../lib/manager/control-rig.ts';

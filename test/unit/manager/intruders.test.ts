@@ -2,7 +2,7 @@
 // node, reusing an ended session, acting as manager after a demotion, or escalating its role. Each
 // attempt is refused and leaves the state unchanged.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { floorLevel } from '../../../common/pure/feature-levels.ts';
+import { floorLevel } from '../../../common/pure/cluster/feature-levels.ts';
 import type { PeerIdentity } from '../../../common/ports/identity.ts';
 import type { RpcChannel, RpcMethod } from '../../../common/ports/rpc.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';

@@ -1,7 +1,7 @@
 // Kills the leader while a node joins through a follower. Whatever the response, the node retries
 // with the same key, and every manager ends up with exactly one record of it.
 import { expect, test } from 'vitest';
-import { floorLevel } from '../../../common/pure/feature-levels.ts';
+import { floorLevel } from '../../../common/pure/cluster/feature-levels.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';

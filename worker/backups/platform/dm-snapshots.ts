@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import type { DiskRoom, Want } from '../../../common/ports/disk-room.ts';
 import { startProgram } from '../../../common/platform/programs.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { copyDeviceName, standbyRunDirectory } from '../../../common/pure/standby/standby-paths.ts';
 import { unlessCode } from '../../../common/run/failures.ts';

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { member, textOf } from '../../../common/platform/engine/parse.ts';
-import { tryParseJson } from '../../../common/pure/json.ts';
+import { tryParseJson } from '../../../common/pure/text/json.ts';
 
 /** restic mixes plain lines and terminal codes into its JSON output. */
 export function parseLine(line: string): unknown {

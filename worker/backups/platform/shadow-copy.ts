@@ -2,7 +2,7 @@ import { copyFile, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises
 import { basename, dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import type { DiskRoom } from '../../../common/ports/disk-room.ts';
-import { excessOf, nothing } from '../../../common/pure/amount.ts';
+import { excessOf, nothing } from '../../../common/pure/text/amount.ts';
 import { hostFiles } from '../../../common/platform/host-files.ts';
 import { runProgram } from '../../../common/platform/programs.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';

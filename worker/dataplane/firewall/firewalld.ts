@@ -4,8 +4,8 @@ import {
   routedBridgePrefix,
   tunnelDevice,
   wireGuardPrefix,
-} from '../../../common/pure/data-plane.ts';
-import { listsPort } from '../../../common/pure/input-rules.ts';
+} from '../../../common/pure/net/data-plane.ts';
+import { listsPort } from '../../../common/pure/net/input-rules.ts';
 import type { Openings, OpenPort } from './openings.ts';
 
 /** Shoal's nftables table limits what these devices may reach. */

@@ -6,7 +6,7 @@ import {
   tunnelDevice,
   tunnelTestPort,
   wireGuardPrefix,
-} from '../../../common/pure/data-plane.ts';
+} from '../../../common/pure/net/data-plane.ts';
 import type { EndpointSet } from '../../../proto/gen/dispatcher.ts';
 import type { PortFailure, ProxyHttp } from '../../../proto/gen/node.ts';
 import { httpListenPorts } from '../http/listen-ports.ts';

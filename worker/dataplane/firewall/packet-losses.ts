@@ -1,4 +1,4 @@
-import { dnsPort, routedBridgePrefix } from '../../../common/pure/data-plane.ts';
+import { dnsPort, routedBridgePrefix } from '../../../common/pure/net/data-plane.ts';
 import { counters } from '../kernel/nft-counters.ts';
 import { acceptMark } from '../kernel/nft-table.ts';
 

@@ -1,5 +1,5 @@
 // Where the operator's own iptables rules deny by default, INPUT first enters a chain that admits only Shoal's own devices.
-import { rulesBeforeDenial } from '../../../common/pure/input-rules.ts';
+import { rulesBeforeDenial } from '../../../common/pure/net/input-rules.ts';
 import { chainCalls, chainRemovals, deviceRules } from './iptables-chain.ts';
 import type { Openings } from './openings.ts';
 

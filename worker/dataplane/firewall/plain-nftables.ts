@@ -1,6 +1,6 @@
 // An accept in Shoal's table does not override a drop in another. So each of the operator's nftables input chains that denies by default
 // gets rules that admit only Shoal's own devices.
-import { listsPort, type Connection } from '../../../common/pure/input-rules.ts';
+import { listsPort, type Connection } from '../../../common/pure/net/input-rules.ts';
 import { devicePorts, type Openings } from './openings.ts';
 
 export interface InputChain {

@@ -1,8 +1,8 @@
 // Under ufw, Shoal keeps an iptables chain that INPUT enters after the operator's rules and before ufw's default policy. ufw leaves
 // other chains alone when it reloads. Forwarded traffic needs nothing, because DOCKER-USER comes before ufw's chains.
-import { AddressRanges } from '../../../common/pure/address-ranges.ts';
-import { taskBridgePrefixes } from '../../../common/pure/data-plane.ts';
-import { listsPort } from '../../../common/pure/input-rules.ts';
+import { AddressRanges } from '../../../common/pure/net/address-ranges.ts';
+import { taskBridgePrefixes } from '../../../common/pure/net/data-plane.ts';
+import { listsPort } from '../../../common/pure/net/input-rules.ts';
 import { chainCalls, chainRemovals, deviceRules, portMatch } from './iptables-chain.ts';
 import type { Openings, OpenPort } from './openings.ts';
 

@@ -1,5 +1,5 @@
 // The inputs of the VRRP election: a node's peers and its priority.
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import type { FloatingGroup, Topology } from '../../../proto/gen/dispatcher.ts';
 
 /** The highest priority of each state. The ranges do not overlap, so a node in a better state always takes the address. */

@@ -1,12 +1,12 @@
 // Decides on which interface a node holds a floating address.
-import { isShoalDevice } from '../../../common/pure/data-plane.ts';
+import { isShoalDevice } from '../../../common/pure/net/data-plane.ts';
 import {
   firstAddress,
   lastAddress,
   parseCidr,
   parseIpv4,
   subnetContains,
-} from '../../../common/pure/ipv4.ts';
+} from '../../../common/pure/net/ipv4.ts';
 
 /** An IPv4 address of an interface that is up. */
 export interface HostAddress {

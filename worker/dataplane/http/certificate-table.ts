@@ -1,5 +1,5 @@
 import type { ProxyCertificate, ProxyCertificates } from '../../../proto/gen/node.ts';
-import { wildcardOf } from '../../../common/pure/wildcard.ts';
+import { wildcardOf } from '../../../common/pure/routes/wildcard.ts';
 
 const challengePath = '/.well-known/acme-challenge/';
 

@@ -1,4 +1,4 @@
-import { isIpAddress, type AddressRanges } from '../../../common/pure/address-ranges.ts';
+import { isIpAddress, type AddressRanges } from '../../../common/pure/net/address-ranges.ts';
 import type { RequestHead } from './request-head.ts';
 
 /** The client's end of a connection to the proxy. */

@@ -1,4 +1,4 @@
-import { canonicalHeader } from '../../../common/pure/header-names.ts';
+import { canonicalHeader } from '../../../common/pure/routes/header-names.ts';
 import type { HeaderRule } from '../../../proto/gen/specs.ts';
 
 /** Replaces and removes header lines. It removes a name in every spelling that a CGI-style server would read as the same. */

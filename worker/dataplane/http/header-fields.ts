@@ -1,6 +1,6 @@
 import { limits } from '../../../common/pure/limits.ts';
 import { refusal, type LocalResponse } from './local-response.ts';
-import { hopByHopHeaders, forwardingName } from '../../../common/pure/header-names.ts';
+import { hopByHopHeaders, forwardingName } from '../../../common/pure/routes/header-names.ts';
 
 /** The length of a body that ends with its last chunk, its HTTP/2 stream or its connection. */
 export const unknownLength = -1;

@@ -1,5 +1,5 @@
 // The request with which the proxy asks a login service, and what it takes from the answer.
-import { canonicalHeader, requestForwarding } from '../../../common/pure/header-names.ts';
+import { canonicalHeader, requestForwarding } from '../../../common/pure/routes/header-names.ts';
 import type { ForwardAuth } from '../../../proto/gen/specs.ts';
 import { forwardedValue } from './forwarded.ts';
 import type { Route } from './route-table.ts';

@@ -1,5 +1,5 @@
 // Applies the rules and the forward auth of a route to what the proxy sends on.
-import { canonicalHeader } from '../../../common/pure/header-names.ts';
+import { canonicalHeader } from '../../../common/pure/routes/header-names.ts';
 import { withTaskTags } from './compression.ts';
 import type { Peer } from './forwarded.ts';
 import type { HeaderEdit } from './header-edit.ts';

@@ -1,4 +1,4 @@
-import { findRedirect, redirectTarget } from '../../../common/pure/redirects.ts';
+import { findRedirect, redirectTarget } from '../../../common/pure/routes/redirects.ts';
 import type { Redirect } from '../../../proto/gen/specs.ts';
 import { LocalResponse } from './local-response.ts';
 import { pathOf } from './request-path.ts';

@@ -7,7 +7,11 @@ import {
   type ProxyRoute,
 } from '../../../proto/gen/node.ts';
 import { RouteTls, type RouteSettings, type HttpRoute } from '../../../proto/gen/specs.ts';
-import { listedPorts, maintenanceOfRoute, routesOf } from '../../../common/pure/service-routes.ts';
+import {
+  listedPorts,
+  maintenanceOfRoute,
+  routesOf,
+} from '../../../common/pure/routes/service-routes.ts';
 
 /** The error pages of all routes together. */
 const maxPageChars = 4_000_000;

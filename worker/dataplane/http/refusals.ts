@@ -1,4 +1,4 @@
-import { isProxyLimit } from '../../../common/pure/proxy-limits.ts';
+import { isProxyLimit } from '../../../common/pure/routes/proxy-limits.ts';
 import { newGuardRefusals, type GuardRefusals } from '../../../proto/gen/node.ts';
 import type { LimitRefusal } from '../../../proto/gen/traffic.ts';
 import { LocalResponse } from './local-response.ts';

@@ -1,6 +1,6 @@
-import { canonicalHeader, usualIdentityHeaders } from '../../../common/pure/header-names.ts';
-import { defaultHost } from '../../../common/pure/default-host.ts';
-import { AddressRanges, isIpAddress } from '../../../common/pure/address-ranges.ts';
+import { canonicalHeader, usualIdentityHeaders } from '../../../common/pure/routes/header-names.ts';
+import { defaultHost } from '../../../common/pure/routes/default-host.ts';
+import { AddressRanges, isIpAddress } from '../../../common/pure/net/address-ranges.ts';
 import type { HttpStats, ProxyBackend, ProxyRoute } from '../../../proto/gen/node.ts';
 import { newRouteRules } from '../../../proto/gen/specs.ts';
 import { Backend, type VersionSplit } from './backend.ts';
@@ -8,9 +8,9 @@ import { PathMemory } from './path-memory.ts';
 import { RequestCounts } from './request-counts.ts';
 import { hasPathPrefix, lenientPath } from './request-path.ts';
 import { StickyCookie } from './sticky-cookie.ts';
-import { wildcardOf } from '../../../common/pure/wildcard.ts';
+import { wildcardOf } from '../../../common/pure/routes/wildcard.ts';
 import { HeaderEdit } from './header-edit.ts';
-import { restrictsAccess } from '../../../common/pure/service-routes.ts';
+import { restrictsAccess } from '../../../common/pure/routes/service-routes.ts';
 
 /**
  * A rule for these headers is meant for the site's content. A lifetime of a year must not make caches keep a 503 or a login's redirect,

@@ -1,5 +1,5 @@
-import { defaultHost } from '../../../common/pure/default-host.ts';
-import { AddressRanges } from '../../../common/pure/address-ranges.ts';
+import { defaultHost } from '../../../common/pure/routes/default-host.ts';
+import { AddressRanges } from '../../../common/pure/net/address-ranges.ts';
 import type { ProxyCertificate, ProxyHttp } from '../../../proto/gen/node.ts';
 import { UnnamedTls, type RouteGuards } from '../../../proto/gen/specs.ts';
 import type { Backend } from './backend.ts';
@@ -18,7 +18,7 @@ import {
 import { RouteTable, type Route } from './route-table.ts';
 import { pathRedirect } from './path-redirect.ts';
 import { hasSameAccess } from './same-guards.ts';
-import { restrictsAccess } from '../../../common/pure/service-routes.ts';
+import { restrictsAccess } from '../../../common/pure/routes/service-routes.ts';
 
 /** A request that goes to a task. */
 export interface Forward {

@@ -1,5 +1,5 @@
 // Compares the guards of two versions of a route.
-import { equalBytes } from '../../../common/pure/bytes.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import type { ProxyRoute } from '../../../proto/gen/node.ts';
 import {
   encodeRouteGuards,

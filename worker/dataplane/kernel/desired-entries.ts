@@ -1,5 +1,5 @@
-import { isWireGuardKey } from '../../../common/pure/data-plane.ts';
-import { formatCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { isWireGuardKey } from '../../../common/pure/net/data-plane.ts';
+import { formatCidr, parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import type { EndpointSet, NetworkMember } from '../../../proto/gen/dispatcher.ts';
 import { entry, type Entry } from './entries.ts';
 import { portEntries, vipEntries } from './frontend-entries.ts';

@@ -1,6 +1,6 @@
 // Shoal's rules in the table of the engine's nftables firewall backend. That backend has no DOCKER-USER, and an accept in one table does not
 // override a drop in another. Its option `bridge-accept-fwmark` needs a restart of the engine, and does not cover internal networks.
-import { routedBridgePrefix, tunnelDevice } from '../../../common/pure/data-plane.ts';
+import { routedBridgePrefix, tunnelDevice } from '../../../common/pure/net/data-plane.ts';
 import { acceptMark } from './nft-table.ts';
 
 export const engineTable = 'ip docker-bridges';

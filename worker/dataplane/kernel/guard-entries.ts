@@ -1,11 +1,11 @@
 // Keeps containers from passing a route's `allow` under their node's address.
-import { AddressRanges } from '../../../common/pure/address-ranges.ts';
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { AddressRanges } from '../../../common/pure/net/address-ranges.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import type { EndpointSet } from '../../../proto/gen/dispatcher.ts';
 import { RouteTls } from '../../../proto/gen/specs.ts';
 import { entry, type Entry } from './entries.ts';
 import type { NodePlan } from './node-plan.ts';
-import { routesOf } from '../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 
 export function routeHostEntries({ peers, floating }: NodePlan): Entry[] {
   return [

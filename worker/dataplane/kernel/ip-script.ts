@@ -1,6 +1,6 @@
-import { encryptedTunnelDevice, tunnelDevice } from '../../../common/pure/data-plane.ts';
-import { readRouteTable } from '../../../common/pure/host-networks.ts';
-import { formatCidr } from '../../../common/pure/ipv4.ts';
+import { encryptedTunnelDevice, tunnelDevice } from '../../../common/pure/net/data-plane.ts';
+import { readRouteTable } from '../../../common/pure/net/host-networks.ts';
+import { formatCidr } from '../../../common/pure/net/ipv4.ts';
 import type { Change } from './entries.ts';
 import { vxlanAlias, type Link } from './ip-listing.ts';
 import { vni } from './nft-table.ts';

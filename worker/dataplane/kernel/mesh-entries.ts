@@ -1,6 +1,6 @@
 // How all traffic between nodes is encrypted. The VXLAN device keeps its routes and its MTU, and only its forwarding entries move into WireGuard.
 // Connection tracking and the reply paths therefore see no change, and a packet that no longer fits is fragmented inside WireGuard.
-import { isWireGuardKey } from '../../../common/pure/data-plane.ts';
+import { isWireGuardKey } from '../../../common/pure/net/data-plane.ts';
 import type { Peer } from '../../../proto/gen/dispatcher.ts';
 import { MeshStage } from '../../../proto/gen/objects.ts';
 import { entry, type Change, type Entry } from './entries.ts';

@@ -1,5 +1,5 @@
 // The chains that count the DNS packets and the new connections of containers before and after the host's other firewall rules.
-import { dnsPort, routedBridgePrefix } from '../../../common/pure/data-plane.ts';
+import { dnsPort, routedBridgePrefix } from '../../../common/pure/net/data-plane.ts';
 
 const bridge = `"${routedBridgePrefix}*"`;
 

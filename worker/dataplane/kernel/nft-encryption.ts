@@ -3,7 +3,7 @@ import {
   encryptedTunnelDevice,
   routedBridgePrefix,
   wireGuardPrefix,
-} from '../../../common/pure/data-plane.ts';
+} from '../../../common/pure/net/data-plane.ts';
 import { standbyInputRules } from './standby-path.ts';
 
 /** The VXLAN network identifier of the traffic inside WireGuard. */

@@ -3,7 +3,7 @@
 // VXLAN derives its source port from the inner connection, so each probe would leave an entry for 30 seconds. These chains exchange that port
 // with the constant start of the inner source MAC address just before connection tracking, and undo the exchange just after it. An exchange
 // keeps the checksum valid under every offload, and firewalls and NAT see the original packet. `notrack` would fail a rule that accepts only NEW.
-import { peerPort } from '../../../common/pure/data-plane.ts';
+import { peerPort } from '../../../common/pure/net/data-plane.ts';
 
 /** The first two bytes of every `tunnelMac`. Conntrack lists them as the source port 595. */
 const macPrefix = ['0x02', '0x53'];

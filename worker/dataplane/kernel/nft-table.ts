@@ -11,7 +11,7 @@ import {
   tunnelDevice,
   tunnelTestPort,
   wireGuardPrefix,
-} from '../../../common/pure/data-plane.ts';
+} from '../../../common/pure/net/data-plane.ts';
 import type { NftCollection } from './entries.ts';
 import { counterChains } from './nft-counters.ts';
 import { encryptionChains } from './nft-encryption.ts';

@@ -4,7 +4,7 @@ import {
   localBridgePrefix,
   routedBridgePrefix,
   taskBridgePrefixes,
-} from '../../../common/pure/data-plane.ts';
+} from '../../../common/pure/net/data-plane.ts';
 import {
   firstAddress,
   formatCidr,
@@ -13,9 +13,9 @@ import {
   subnetContains,
   subnetsOverlap,
   type Ipv4Cidr,
-} from '../../../common/pure/ipv4.ts';
-import { isEncrypted } from '../../../common/pure/network-kinds.ts';
-import { equalBytes } from '../../../common/pure/bytes.ts';
+} from '../../../common/pure/net/ipv4.ts';
+import { isEncrypted } from '../../../common/pure/net/network-kinds.ts';
+import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { encodeTopology } from '../../../proto/gen/dispatcher.ts';
 import type { NodeNetwork, Peer, Topology } from '../../../proto/gen/dispatcher.ts';
 import { MeshStage } from '../../../proto/gen/objects.ts';

@@ -1,6 +1,6 @@
 // A task sees its client's address, so its replies would follow the default route. They must return to the node that translated the request.
 // The table marks each connection with the peer that it came from, and a routing rule for each peer sends marked replies there.
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import { entry, type Entry } from './entries.ts';
 
 /**

@@ -1,6 +1,6 @@
 // How DRBD's connections between two tunnel addresses stay inside WireGuard, at every stage of the cluster's encryption. Routing rules lead them
 // into the device, and nftables drops them on any other. DRBD authenticates nobody, so only the kernel of a port's own peer may reach that port.
-import { standbyPorts, wireGuardPrefix } from '../../../common/pure/data-plane.ts';
+import { standbyPorts, wireGuardPrefix } from '../../../common/pure/net/data-plane.ts';
 import { listAt, parseOutput, textAt } from './json-output.ts';
 import { replyRulePriority } from './reply-path.ts';
 

@@ -1,7 +1,7 @@
 // Shoal's rule in the iptables table `raw`. Engines from 28.2 drop packets to a container there, unless they come from its bridge or from an
 // interface that the bridge trusts. Older engines do not store that option, so their bridges trust nothing after an upgrade. The rule
 // is in place before any upgrade, and Shoal's own table filters what it lets through.
-import { routedBridgePrefix, tunnelDevice } from '../../../common/pure/data-plane.ts';
+import { routedBridgePrefix, tunnelDevice } from '../../../common/pure/net/data-plane.ts';
 
 const chain = 'PREROUTING';
 const table = ['-t', 'raw'];

@@ -1,4 +1,4 @@
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import { vni } from './nft-table.ts';
 import { tunnelMac } from './node-plan.ts';
 

@@ -1,4 +1,8 @@
-import { isWireGuardKey, wireGuardPort, wireGuardPrefix } from '../../../common/pure/data-plane.ts';
+import {
+  isWireGuardKey,
+  wireGuardPort,
+  wireGuardPrefix,
+} from '../../../common/pure/net/data-plane.ts';
 import type { Peer } from '../../../proto/gen/dispatcher.ts';
 import { hasMesh, isSwitching, plainId, vxlanOverheadBytes, type NodePlan } from './node-plan.ts';
 

@@ -1,4 +1,4 @@
-import { encryptedTunnelDevice, tunnelTestPort } from '../../../common/pure/data-plane.ts';
+import { encryptedTunnelDevice, tunnelTestPort } from '../../../common/pure/net/data-plane.ts';
 import { diffEntries, type Entry } from './entries.ts';
 import { vxlanAlias, type Link } from './ip-listing.ts';
 import { listAt, parseOutput, textAt } from './json-output.ts';

@@ -1,4 +1,4 @@
-import { mtuOption } from '../../../common/pure/network-kinds.ts';
+import { mtuOption } from '../../../common/pure/net/network-kinds.ts';
 import type { EndpointSet, Topology } from '../../../proto/gen/dispatcher.ts';
 import { encodePeerReport, newPeerReport, type PathEcho } from '../../../proto/gen/node.ts';
 import { vxlanOverheadBytes, type Tunnel } from '../kernel/node-plan.ts';

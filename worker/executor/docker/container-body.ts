@@ -8,8 +8,8 @@ import type {
   StringMap,
 } from '../../../common/ports/engine-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { hookEnvPrefix, isHookVariable } from '../../../common/pure/hook-env.ts';
-import { isNameServer } from '../../../common/pure/name-server.ts';
+import { hookEnvPrefix, isHookVariable } from '../../../common/pure/docker/hook-env.ts';
+import { isNameServer } from '../../../common/pure/net/name-server.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
 import type { TemplateNode } from '../../../common/pure/template/task-context.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
@@ -22,10 +22,10 @@ import {
 } from '../../../proto/gen/specs.ts';
 import { containerOptions, resourceEnv } from './container-options.ts';
 import { mountBody } from './mount-body.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import { taskName } from './names.ts';
 import type { Attachment } from './task-attachments.ts';
-import { jsonInteger } from '../../../common/pure/wide-integer.ts';
+import { jsonInteger } from '../../../common/pure/text/wide-integer.ts';
 import { digestOf } from '../../../common/pure/images/image-reference.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { HostConfigBody } from '../../../common/ports/engine-api.ts';
-import { parseHostOptions } from '../../../common/pure/host-options.ts';
-import { decodeUtf8 } from '../../../common/pure/utf8.ts';
+import { parseHostOptions } from '../../../common/pure/labels/host-options.ts';
+import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
 import type {
   ContainerSpec,
   GenericResource,

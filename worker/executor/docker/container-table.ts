@@ -1,5 +1,5 @@
 import type { ContainerDetails, ContainerSummary } from '../../../common/ports/engine-api.ts';
-import { isKeptName, taskLabels } from '../../../common/pure/task-labels.ts';
+import { isKeptName, taskLabels } from '../../../common/pure/docker/task-labels.ts';
 
 interface Row {
   readonly containerId: string;

@@ -1,6 +1,6 @@
-import { healthNote } from '../../../common/pure/health-note.ts';
+import { healthNote } from '../../../common/pure/docker/health-note.ts';
 import type { ContainerDetails, PortBinding } from '../../../common/ports/engine-api.ts';
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import {
   newPortConfig,
   PortProtocol,
@@ -8,7 +8,7 @@ import {
   type PortConfig,
 } from '../../../proto/gen/specs.ts';
 import type { ContainerView } from '../contract.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 
 /** Converts the engine's inspect result to the container state that the agent uses. */
 export function containerView(details: ContainerDetails): ContainerView {

@@ -1,5 +1,5 @@
 import type { EngineInfo, EngineVersion, ManagedPlugin } from '../../../common/ports/engine-api.ts';
-import { swarmNodeLabel } from '../../../common/pure/beside-swarm.ts';
+import { swarmNodeLabel } from '../../../common/pure/docker/beside-swarm.ts';
 import {
   newEnginePlugin,
   newNodeDescription,

@@ -37,7 +37,7 @@ import { ExecutorEventQueue } from './executor-event-queue.ts';
 import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
 import { Images, type ImagesParts } from './images.ts';
-import { isKeptName, keptName, taskLabels } from '../../../common/pure/task-labels.ts';
+import { isKeptName, keptName, taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
 import { mayLeaveVolumes } from '../../task/image-volumes.ts';
 import { LogRotation } from './log-rotation.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineApi } from '../../../common/ports/engine-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { ContainerView } from '../contract.ts';
 
 export interface EngineShutdownParts {

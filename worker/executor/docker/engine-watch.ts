@@ -10,7 +10,7 @@ import type { TaskNetworks } from '../networks.ts';
 import type { ContainerTable } from './container-table.ts';
 import { DisconnectWatch } from './disconnect-watch.ts';
 import type { ExecutorEventQueue } from './executor-event-queue.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import type { ResolverRedirects } from './resolver-redirects.ts';
 
 /** Initial and maximum backoff before reconnecting to the engine. */

@@ -1,6 +1,6 @@
 import type { ContainerCreateBody, MountBody } from '../../../common/ports/engine-api.ts';
 import type { TaskFiles } from '../../../common/ports/task-files.ts';
-import { containerPath, fileReferences } from '../../../common/pure/file-references.ts';
+import { containerPath, fileReferences } from '../../../common/pure/docker/file-references.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 
 /**

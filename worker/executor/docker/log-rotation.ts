@@ -1,7 +1,7 @@
 import type { ContainerCreateBody, EngineApi } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { logProbePrefix } from '../../../common/pure/task-labels.ts';
+import { logProbePrefix } from '../../../common/pure/docker/task-labels.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 

@@ -1,6 +1,6 @@
 import type { ContainerDetails } from '../../../common/ports/engine-api.ts';
 import type { MemoryKills } from '../../../common/ports/host-memory.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import type { ContainerView } from '../contract.ts';
 
 /** A container that outlives the kill of one of its processes by this long has not ended because of it. */

@@ -3,7 +3,7 @@ import type { CommandResult, Commands } from '../../../common/ports/commands.ts'
 import type { ContainerDetails, EngineApi } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import type { Topology } from '../../../proto/gen/dispatcher.ts';

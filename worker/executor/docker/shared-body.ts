@@ -5,7 +5,7 @@ import type {
   MountBody,
 } from '../../../common/ports/engine-api.ts';
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
-import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 
 const modeFields: Readonly<Record<string, keyof HostConfigBody>> = {

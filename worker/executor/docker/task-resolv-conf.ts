@@ -2,14 +2,14 @@ import type { ContainerCreateBody, EngineInfo } from '../../../common/ports/engi
 import type { Log } from '../../../common/ports/log.ts';
 import type { ResolverFiles } from '../../../common/ports/resolver-files.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { containerPath, fileReferences } from '../../../common/pure/file-references.ts';
+import { containerPath, fileReferences } from '../../../common/pure/docker/file-references.ts';
 import { remappedRoot } from '../../../common/pure/volumes/id-mapping.ts';
 import {
   formatResolvConf,
   isNdots,
   noDnsSettings,
   overrideDns,
-} from '../../../common/pure/resolv-conf.ts';
+} from '../../../common/pure/net/resolv-conf.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
 
 const target = '/etc/resolv.conf';

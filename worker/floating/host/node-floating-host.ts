@@ -4,13 +4,13 @@ import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { readKernelFile } from '../../../common/platform/host-gauges.ts';
 import { unlessThrown } from '../../../common/pure/errors.ts';
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import { isFloatingLabel, type HostAddress } from '../../dataplane/floating/placement.ts';
 import type { FloatingHost, VrrpInstance } from '../port.ts';
 import { runAddressProgram } from './address-program.ts';
 import { Keepalived } from './keepalived.ts';
 import { deadlines } from '../../deadlines.ts';
-import { missingPackage } from '../../../common/pure/host-formats.ts';
+import { missingPackage } from '../../../common/pure/host/host-formats.ts';
 
 const probeMs = 2000;
 const foreignConfig = '/etc/keepalived';

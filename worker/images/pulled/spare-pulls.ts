@@ -1,6 +1,6 @@
 import type { DiskRoom } from '../../../common/ports/disk-room.ts';
 import type { RpcHandler } from '../../../common/ports/rpc.ts';
-import { diskMarginPercent } from '../../../common/pure/disk-threshold.ts';
+import { diskMarginPercent } from '../../../common/pure/host/disk-threshold.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { newSparePull, type FetchImageRequest, type SparePull } from '../../../proto/gen/images.ts';
 import { spareImagesHandlers } from '../../../proto/rpc/images.ts';

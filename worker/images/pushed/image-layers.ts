@@ -8,7 +8,7 @@ import type {
 } from '../../../common/ports/engine-images.ts';
 import type { ImageArchives } from '../../../common/ports/image-archives.ts';
 import type { LayerBlob, LayerFiles, Meter } from '../../../common/ports/layer-files.ts';
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { layersOf } from '../../../common/run/image-archive/checked-layers.ts';
 import {

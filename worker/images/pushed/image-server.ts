@@ -8,7 +8,7 @@ import type { RpcHandler } from '../../../common/ports/rpc.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { digestOf, keeperTag } from '../../../common/pure/images/image-reference.ts';
-import { decodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
 import { withCheckedLayers } from '../../../common/run/image-archive/checked-layers.ts';
 import { ImageIdentity, isDigest } from '../../../common/run/image-archive/image-identity.ts';
 import { readerOf, TarReader } from '../../../common/run/image-archive/tar.ts';

@@ -2,9 +2,9 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 
 import type { ByteStream } from '../../../common/ports/streams.ts';
 import { keeperTag } from '../../../common/pure/images/image-reference.ts';
-import { JsonFields } from '../../../common/pure/json-fields.ts';
-import { parseUntrustedJson } from '../../../common/pure/json.ts';
-import { decodeUtf8 } from '../../../common/pure/utf8.ts';
+import { JsonFields } from '../../../common/pure/text/json-fields.ts';
+import { parseUntrustedJson } from '../../../common/pure/text/json.ts';
+import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
 import { layersOf } from '../../../common/run/image-archive/checked-layers.ts';
 import * as transfer from '../../../common/run/image-archive/layer-transfer.ts';
 import { TarReader } from '../../../common/run/image-archive/tar.ts';

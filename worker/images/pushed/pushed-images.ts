@@ -8,7 +8,7 @@ import type { ImageArchives } from '../../../common/ports/image-archives.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { ErrorCode, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf, keeperTag } from '../../../common/pure/images/image-reference.ts';
 import type { Random } from '../../../common/pure/random.ts';

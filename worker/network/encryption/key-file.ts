@@ -1,7 +1,7 @@
 import type { Commands } from '../../../common/ports/commands.ts';
 import type { Disk } from '../../../common/ports/disk.ts';
-import { isWireGuardKey } from '../../../common/pure/data-plane.ts';
-import { readUtf8 } from '../../../common/pure/utf8.ts';
+import { isWireGuardKey } from '../../../common/pure/net/data-plane.ts';
+import { readUtf8 } from '../../../common/pure/text/utf8.ts';
 import { commandError } from '../kernel-tools.ts';
 
 export interface WireGuardKeyFileParts {

@@ -1,7 +1,7 @@
 import type { Disk } from '../../../common/ports/disk.ts';
-import { isWireGuardKey, standbyPorts } from '../../../common/pure/data-plane.ts';
+import { isWireGuardKey, standbyPorts } from '../../../common/pure/net/data-plane.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { readUtf8 } from '../../../common/pure/utf8.ts';
+import { readUtf8 } from '../../../common/pure/text/utf8.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';
 import type { PairLink, StandbyLinks } from '../../../proto/ports/standby-host.ts';
 import type { NodePlan } from '../../dataplane/kernel/node-plan.ts';

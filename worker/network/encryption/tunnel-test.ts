@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import { tunnelTestPort } from '../../../common/pure/data-plane.ts';
+import { tunnelTestPort } from '../../../common/pure/net/data-plane.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { Peer } from '../../../proto/gen/dispatcher.ts';

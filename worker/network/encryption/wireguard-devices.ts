@@ -1,5 +1,5 @@
 import type { Commands } from '../../../common/ports/commands.ts';
-import { encryptedTunnelDevice, wireGuardPrefix } from '../../../common/pure/data-plane.ts';
+import { encryptedTunnelDevice, wireGuardPrefix } from '../../../common/pure/net/data-plane.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
 import { readDeviceEntries, type Link } from '../../dataplane/kernel/ip-listing.ts';

@@ -3,7 +3,7 @@ import {
   isDeniedByDefault,
   keepRuleAdvice,
   rulesBeforeDenial,
-} from '../../../common/pure/input-rules.ts';
+} from '../../../common/pure/net/input-rules.ts';
 import type { Openings, OpenPort } from '../../dataplane/firewall/openings.ts';
 import { plainIptablesCalls } from '../../dataplane/firewall/plain-iptables.ts';
 import {

@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { netError } from '../../../common/platform/net.ts';
-import { peerPort, peerReportAddress } from '../../../common/pure/data-plane.ts';
+import { peerPort, peerReportAddress } from '../../../common/pure/net/data-plane.ts';
 import type { ProbeOutcome } from '../../dataplane/liveness/peer-detector.ts';
 import type { PeerSockets, ReportSocket } from '../port.ts';
 

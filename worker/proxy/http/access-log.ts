@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { RequestHead } from '../../dataplane/http/request-head.ts';
 import { pathOf } from '../../dataplane/http/request-path.ts';
 

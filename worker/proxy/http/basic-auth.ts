@@ -1,5 +1,5 @@
-import { decodeBase64 } from '../../../common/pure/base64.ts';
-import { readUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeBase64 } from '../../../common/pure/text/base64.ts';
+import { readUtf8 } from '../../../common/pure/text/utf8.ts';
 import type { ProxyUserList } from '../../../proto/gen/node.ts';
 import { refusal, type LocalResponse } from '../../dataplane/http/local-response.ts';
 import type { Refusals } from '../../dataplane/http/refusals.ts';

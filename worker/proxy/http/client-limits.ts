@@ -1,4 +1,4 @@
-import { AddressRanges, clientKey } from '../../../common/pure/address-ranges.ts';
+import { AddressRanges, clientKey } from '../../../common/pure/net/address-ranges.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { ProxyHttp } from '../../../proto/gen/node.ts';
 import type { Router } from '../../dataplane/http/router.ts';

@@ -24,9 +24,9 @@ import { isKeptWhole, RequestBody } from './request-body.ts';
 import type { Attempt, AttemptFailure, AttemptOwner, ClientSide, PoolOutcome } from './sides.ts';
 import { IdleTime } from './sweeper.ts';
 import { httpStallMs, maxProxyDialAttempts } from '../limits.ts';
-import { routeTimeoutMs } from '../../../common/pure/service-routes.ts';
-import { routeLabel } from '../../../common/pure/route-names.ts';
-import { timeoutLabel } from '../../../common/pure/labels.ts';
+import { routeTimeoutMs } from '../../../common/pure/routes/service-routes.ts';
+import { routeLabel } from '../../../common/pure/routes/route-names.ts';
+import { timeoutLabel } from '../../../common/pure/labels/labels.ts';
 import {
   isPrivate,
   privateFields,

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import { clientKey } from '../../../common/pure/address-ranges.ts';
+import { clientKey } from '../../../common/pure/net/address-ranges.ts';
 import { newRouteGuards } from '../../../proto/gen/specs.ts';
 import type { Peer } from '../../dataplane/http/forwarded.ts';
 import { LocalResponse } from '../../dataplane/http/local-response.ts';

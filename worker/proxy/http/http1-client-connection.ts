@@ -1,5 +1,5 @@
 import type { ByteSink } from '../../../common/ports/net.ts';
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import {
   ChunkedBodyReader,
   PlainBodyReader,

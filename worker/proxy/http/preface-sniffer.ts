@@ -1,5 +1,5 @@
 import type { Address, ByteSink, ByteStream } from '../../../common/ports/net.ts';
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import type { Peer } from '../../dataplane/http/forwarded.ts';
 import { readProxyHeader } from '../../dataplane/proxy-header.ts';
 import type { ClientConnection, ConnectionHost, HttpPlatform } from './platform.ts';

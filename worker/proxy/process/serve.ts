@@ -1,7 +1,7 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import type { Log } from '../../../common/ports/log.ts';
 import type { Net } from '../../../common/ports/net.ts';
-import { dnsPort } from '../../../common/pure/data-plane.ts';
+import { dnsPort } from '../../../common/pure/net/data-plane.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { NodeDisk } from '../../../common/platform/disk.ts';

@@ -2,9 +2,9 @@ import { mkdir, open, readdir, rename, rm, stat, statfs } from 'node:fs/promises
 import { dirname } from 'node:path';
 import { member, numberOf, textOf } from '../../../common/platform/engine/parse.ts';
 import { hostFiles, syncDirectory } from '../../../common/platform/host-files.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
-import { tryParseJson } from '../../../common/pure/json.ts';
+import { tryParseJson } from '../../../common/pure/text/json.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';
 import type { CopySpec } from '../../../proto/ports/standby-host.ts';
 import { readText, unlessAbsent } from './run-files.ts';

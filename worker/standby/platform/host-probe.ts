@@ -3,7 +3,7 @@ import { readdir, stat, statfs } from 'node:fs/promises';
 import { release } from 'node:os';
 import { dirname } from 'node:path';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { newestKernel } from '../../../common/pure/newest-kernel.ts';
+import { newestKernel } from '../../../common/pure/host/newest-kernel.ts';
 import { standbyRunDirectory } from '../../../common/pure/standby/standby-paths.ts';
 import type { StandbySupport } from '../../../proto/ports/standby-host.ts';
 import { configOf, readMinors } from './copy-state.ts';

@@ -1,5 +1,5 @@
 import type { StreamHandler } from '../../../common/ports/streams.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import type { VolumeSender } from '../../../proto/ports/volume-copier.ts';

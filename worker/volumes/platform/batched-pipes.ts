@@ -1,6 +1,6 @@
 // Each write wakes another process, which costs more than copying its bytes. These functions therefore pass on bytes in batches.
 import type { Socket } from 'node:net';
-import { freeBytes } from '../../../common/pure/bytes.ts';
+import { freeBytes } from '../../../common/pure/text/bytes.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 
 /** Bytes that may wait in memory for one direction of a pipe. */

@@ -45,7 +45,7 @@ import { keptPrefix } from './pairs/kept-directories.ts';
 import { readNote } from './pairs/note-file.ts';
 import { bindsLink, linkOf, targetOf } from './pairs/pair-links.ts';
 import { PairReads } from './pairs/pair-reads.ts';
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { EngineDatabases } from './databases/engine-databases.ts';
 import type { LogKeeper } from '../../../common/ports/log-keeper.ts';
 

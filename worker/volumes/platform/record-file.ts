@@ -2,7 +2,7 @@ import { mkdir, readFile, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { member, numberOf, textOf } from '../../../common/platform/engine/parse.ts';
 import { hostFiles, syncDirectory } from '../../../common/platform/host-files.ts';
-import { tryParseJson } from '../../../common/pure/json.ts';
+import { tryParseJson } from '../../../common/pure/text/json.ts';
 import type { StoredRecord } from '../../../proto/ports/volume-host.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';

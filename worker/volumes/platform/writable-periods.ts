@@ -4,7 +4,7 @@ import { listOf, numberOf, textOf } from '../../../common/platform/engine/parse.
 import type { EngineVolumeClient } from '../../../common/platform/engine/volume-client.ts';
 import { hostFiles } from '../../../common/platform/host-files.ts';
 import type { VolumeUser } from '../../../common/ports/engine-api.ts';
-import { tryParseJson } from '../../../common/pure/json.ts';
+import { tryParseJson } from '../../../common/pure/text/json.ts';
 import { holdsNoData } from '../../../common/pure/volumes/system-paths.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { Lanes } from '../../../common/run/lanes.ts';

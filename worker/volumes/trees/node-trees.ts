@@ -3,7 +3,7 @@ import type { MountBody } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { HostVolume, VolumeHost } from '../../../proto/ports/volume-host.ts';
 import { invalid, isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
-import { ownersLabel } from '../../../common/pure/labels.ts';
+import { ownersLabel } from '../../../common/pure/labels/labels.ts';
 import { parseMountOwners, rootTarget } from '../../../common/pure/volumes/mount-owners.ts';
 import {
   cleanTarget,

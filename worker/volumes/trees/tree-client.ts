@@ -1,6 +1,6 @@
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import {
   decodeTree,
@@ -18,7 +18,7 @@ import {
 } from '../../../proto/gen/trees.ts';
 import { seedsClient } from '../../../proto/rpc/trees.ts';
 import type { FileWork, TreeHost } from './port.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import {
   applyPatch,
   chunkId,

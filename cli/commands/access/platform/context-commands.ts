@@ -19,7 +19,7 @@ import { forgetKnown, parseKnown, readKnown, saveKnown } from '../../../platform
 import { learnManagers, ManagerDirectory } from '../../../platform/manager-directory.ts';
 import { checkEndpoint } from '../../../platform/transport.ts';
 import { managerNames, testManagers } from './learn-managers.ts';
-import { isClusterName } from '../../../../common/pure/cluster-name.ts';
+import { isClusterName } from '../../../../common/pure/cluster/cluster-name.ts';
 
 const fileBytesMax = 262_144;
 

@@ -1,5 +1,5 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import type { VerifyResult } from '../../../../proto/http/backup-checks.ts';
 import type { BackupStatus } from '../../../../proto/http/volume-backups.ts';
 import { printableLines } from '../../../render/text.ts';

@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
 import type { ClusterRestorePlan } from '../../../../proto/http/cluster-restore.ts';
 import { renderList } from '../../../render/format.ts';
 import { printable } from '../../../render/text.ts';

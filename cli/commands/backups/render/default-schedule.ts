@@ -1,4 +1,4 @@
-import { BackupLabel } from '../../../../common/pure/labels.ts';
+import { BackupLabel } from '../../../../common/pure/labels/labels.ts';
 import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type { DefaultSchedule, ScheduledVolume } from '../../../../proto/http/volume-backups.ts';
 import { printableLines } from '../../../render/text.ts';

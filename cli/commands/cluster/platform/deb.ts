@@ -1,5 +1,5 @@
 /** Writes and reads Shoal's Debian package. `cluster up` runs this on machines without dpkg or GNU tar, so it starts no program. */
-import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../common/pure/text/utf8.ts';
 import { completionScript } from '../../completion/render/completion-scripts.ts';
 import { DebArchive } from './deb-archive.ts';
 import type { NodeRuntime } from './node-runtime.ts';

@@ -1,6 +1,6 @@
 // What each key of `x-shoal` does, for `shoal help` and docs/reference/x-shoal.md. Links are relative to docs/reference.
 
-/** A key with a label takes its type, default and page from common/pure/labels.ts, unless it has its own here. */
+/** A key with a label takes its type, default and page from common/pure/labels/labels.ts, unless it has its own here. */
 export interface KeyText {
   readonly about: string;
   readonly type?: string;

@@ -1,6 +1,6 @@
 // Joins the texts of the keys of `x-shoal` with what their labels say.
-import { type KnownLabel, serviceLabels } from '../../../../common/pure/labels.ts';
-import { labelOfKey } from '../../../../common/pure/label-keys.ts';
+import { type KnownLabel, serviceLabels } from '../../../../common/pure/labels/labels.ts';
+import { labelOfKey } from '../../../../common/pure/labels/label-keys.ts';
 import {
   commandKeys,
   composeKeys,

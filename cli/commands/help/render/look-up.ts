@@ -1,6 +1,6 @@
 // Answers `shoal help WORD`. The package has this module and its texts in a file of their own, which no other command loads.
-import { editDistance, nearWord } from '../../../../common/pure/edit-distance.ts';
-import { plainLabel } from '../../../../common/pure/route-names.ts';
+import { editDistance, nearWord } from '../../../../common/pure/text/edit-distance.ts';
+import { plainLabel } from '../../../../common/pure/routes/route-names.ts';
 import { printable } from '../../../render/text.ts';
 import { updateOrUpdates } from './key-texts.ts';
 import { plain, type Topic, topics, topicText, wrap } from './topics.ts';

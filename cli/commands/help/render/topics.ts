@@ -1,5 +1,9 @@
 // Turns the descriptions of problems, risks, questions, keys and labels into pages for the terminal.
-import { knownLabels, type KnownLabel, serviceLabels } from '../../../../common/pure/labels.ts';
+import {
+  knownLabels,
+  type KnownLabel,
+  serviceLabels,
+} from '../../../../common/pure/labels/labels.ts';
 import { type ProblemKind, problemKinds } from '../../../../proto/http/problems.ts';
 import { riskKinds } from '../../../../proto/http/risks.ts';
 import type { PlanQuestion } from '../../../../proto/http/stacks.ts';

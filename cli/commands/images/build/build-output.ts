@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../../common/pure/errors.ts';
-import { decodeText } from '../../../../common/pure/text.ts';
+import { decodeText } from '../../../../common/pure/text/text.ts';
 import type { Recipe } from '../../../compose/build/recipes.ts';
 import type { ProjectDisk } from '../../../compose/paths/disk.ts';
 import { printable } from '../../../render/text.ts';

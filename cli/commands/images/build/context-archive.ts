@@ -1,7 +1,7 @@
-import { concatBytes } from '../../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
-import { decodeText } from '../../../../common/pure/text.ts';
-import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeText } from '../../../../common/pure/text/text.ts';
+import { decodeUtf8 } from '../../../../common/pure/text/utf8.ts';
 import {
   blockBytes,
   padded,

@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
 import type { TarEntry } from '../../../../common/run/image-archive/tar.ts';
 import type { ProjectDisk } from '../../../compose/paths/disk.ts';
 import { printable } from '../../../render/text.ts';

@@ -1,6 +1,6 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
-import { withBytes } from '../../../../common/pure/progress-text.ts';
+import { withBytes } from '../../../../common/pure/text/progress-text.ts';
 import { watched } from '../../../../common/run/image-archive/layer-transfer.ts';
 import { usesContainerdStore } from '../../../../common/run/image-archive/layers.ts';
 import { printable } from '../../../render/text.ts';

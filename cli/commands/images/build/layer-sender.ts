@@ -1,7 +1,7 @@
 import type { LayerFiles, Meter } from '../../../../common/ports/layer-files.ts';
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
-import { withBytes } from '../../../../common/pure/progress-text.ts';
+import { withBytes } from '../../../../common/pure/text/progress-text.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
 import {
   type Deltas,

@@ -1,4 +1,4 @@
-import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import type { Job } from '../../../../proto/http/jobs.ts';
 import { humanAgo, humanDuration } from '../../../render/age.ts';
 import { renderList } from '../../../render/format.ts';

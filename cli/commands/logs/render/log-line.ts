@@ -1,5 +1,5 @@
 import { unlessThrown } from '../../../../common/pure/errors.ts';
-import { readUtf8 } from '../../../../common/pure/utf8.ts';
+import { readUtf8 } from '../../../../common/pure/text/utf8.ts';
 import { removedTaskDetail } from '../../../../proto/http/log-search.ts';
 
 /** One parsed line of a service's logs. */

@@ -1,5 +1,5 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { formatRfc3339, parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
+import { formatRfc3339, parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import type { Node, Plugin } from '../../../../proto/http/docker-objects.ts';
 import type { Amounts, Labels } from '../../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../../proto/http/sparse.ts';

@@ -1,4 +1,4 @@
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import type { Risk } from '../../../../proto/http/risks.ts';
 import { renderList } from '../../../render/format.ts';
 import { printableLines } from '../../../render/text.ts';

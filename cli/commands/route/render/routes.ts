@@ -1,4 +1,4 @@
-import { latencyText } from '../../../../common/pure/latency-text.ts';
+import { latencyText } from '../../../../common/pure/routes/latency-text.ts';
 import type {
   RouteCertificate,
   RouteConfig,

@@ -1,7 +1,7 @@
 /** Tables and texts for data objects, which are secrets and configs. */
-import { decodeBase64 } from '../../../../common/pure/base64.ts';
-import { formatRfc3339, parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
-import { readUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeBase64 } from '../../../../common/pure/text/base64.ts';
+import { formatRfc3339, parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
+import { readUtf8 } from '../../../../common/pure/text/utf8.ts';
 import type { DataObject } from '../../../../proto/http/docker-objects.ts';
 import type { Sparse } from '../../../../proto/http/sparse.ts';
 import { humanDuration } from '../../../render/age.ts';

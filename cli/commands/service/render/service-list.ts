@@ -1,4 +1,4 @@
-import { bracketed } from '../../../../common/pure/port-addresses.ts';
+import { bracketed } from '../../../../common/pure/net/port-addresses.ts';
 import { formatListing, isPlainTable, listingOf } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';
 import { compareNatural, familiarImage, shortId } from '../../../render/text.ts';

@@ -1,6 +1,6 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { formatDuration } from '../../../../common/pure/duration.ts';
-import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
+import { formatDuration } from '../../../../common/pure/time/duration.ts';
+import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import type { Service, UpdateStatus } from '../../../../proto/http/docker-objects.ts';
 import type {
   Amounts,

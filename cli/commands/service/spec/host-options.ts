@@ -1,5 +1,5 @@
-import { listItems } from '../../../../common/pure/host-options.ts';
-import { HostOptionLabel } from '../../../../common/pure/labels.ts';
+import { listItems } from '../../../../common/pure/labels/host-options.ts';
+import { HostOptionLabel } from '../../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../../proto/http/sparse.ts';
 import { type Draft, draftIfAny, given } from './template.ts';

@@ -1,4 +1,4 @@
-import { parseCidr, parseIpv4, subnetContains } from '../../../../common/pure/ipv4.ts';
+import { parseCidr, parseIpv4, subnetContains } from '../../../../common/pure/net/ipv4.ts';
 import { usageError } from '../../context.ts';
 import { type Draft, draft } from './template.ts';
 import { parsePairs } from './shell-words.ts';

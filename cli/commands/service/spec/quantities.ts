@@ -1,5 +1,5 @@
-import { parseByteSize } from '../../../../common/pure/byte-size.ts';
-import { parseDuration } from '../../../../common/pure/duration.ts';
+import { parseByteSize } from '../../../../common/pure/text/byte-size.ts';
+import { parseDuration } from '../../../../common/pure/time/duration.ts';
 import { usageError } from '../../context.ts';
 
 /** Parses the duration of a flag into nanoseconds, the API's unit. */

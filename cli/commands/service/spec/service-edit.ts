@@ -1,4 +1,4 @@
-import { bareValue } from '../../../../common/pure/text.ts';
+import { bareValue } from '../../../../common/pure/text/text.ts';
 import type {
   ContainerSpec,
   EndpointSpec,
@@ -34,7 +34,7 @@ import {
   updateFields,
 } from './template.ts';
 import { parseEnv, parsePairs, splitWords } from './shell-words.ts';
-import { nextCount } from '../../../../common/pure/wide-integer.ts';
+import { nextCount } from '../../../../common/pure/text/wide-integer.ts';
 
 /** The unparsed flags of `service update`. A repeatable flag is a list of all its values. */
 export interface EditFlags extends TemplateFlags, HostOptionFlags {

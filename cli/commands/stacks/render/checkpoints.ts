@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
 import type { CheckpointSummary, OmissionKind } from '../../../../proto/http/checkpoints.ts';
 import { shortList } from '../../../../proto/http/doctor-report.ts';
 

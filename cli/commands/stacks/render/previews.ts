@@ -1,5 +1,5 @@
 import { lifetimeText } from '../../../../common/pure/stacks/previews.ts';
-import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import type { PlannedPreview, StackPreview } from '../../../../proto/http/previews.ts';
 import { humanDuration } from '../../../render/age.ts';
 

@@ -1,4 +1,4 @@
-import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type {
   PlannedGroup,

@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
 import type { PlannedStandby } from '../../../../proto/http/standbys.ts';
 
 /** One line of a plan. */

@@ -1,5 +1,5 @@
-import { untilPromotedText } from '../../../../common/pure/reason-formats.ts';
-import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { untilPromotedText } from '../../../../common/pure/cluster/reason-formats.ts';
+import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import type { EncryptionStatus } from '../../../../proto/http/encryption.ts';
 import type { FloatingAddressInfo } from '../../../../proto/http/addresses.ts';
 import type { Problem } from '../../../../proto/http/problems.ts';

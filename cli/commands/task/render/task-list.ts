@@ -1,4 +1,4 @@
-import { withHealthNote } from '../../../../common/pure/health-note.ts';
+import { withHealthNote } from '../../../../common/pure/docker/health-note.ts';
 import { humanAgo } from '../../../render/age.ts';
 import { formatListing, isPlainTable, isTableFormat, listingOf } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';

@@ -1,4 +1,4 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
 import type { ClusterUsage, NodeUsage, ServiceUsage } from '../../../../proto/http/usage.ts';
 import { clip } from '../../service/render/progress-screen.ts';
 import { renderTable } from '../../../render/table.ts';

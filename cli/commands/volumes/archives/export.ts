@@ -1,7 +1,7 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
 import { tarRecordBytes } from '../../../../common/pure/volumes/tar-options.ts';
-import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../common/pure/text/utf8.ts';
 import { piecesOf } from '../../../../proto/streams/join.ts';
 import { MoveChannel } from '../../../../proto/streams/move-channel.ts';
 import type { ExportNote } from '../../../../proto/http/volume-archives.ts';

@@ -1,5 +1,5 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import type { ImportQuery, VolumeImport } from '../../../../proto/http/volume-archives.ts';
 import { printable } from '../../../render/text.ts';

@@ -1,5 +1,5 @@
 import type { CommandContext } from '../../context.ts';
-import { withBytes } from '../../../../common/pure/progress-text.ts';
+import { withBytes } from '../../../../common/pure/text/progress-text.ts';
 import { liveLines } from '../../live-lines.ts';
 
 /** Shows on standard error how many bytes have passed. */

@@ -1,5 +1,5 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
+import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import {
   isOperating,
   keepOffText,

@@ -1,6 +1,6 @@
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
+import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import {
   isOperating,
   operationName,
@@ -16,7 +16,7 @@ import { isPlainTable, renderList } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';
 import { printable } from '../../../render/text.ts';
 import { verifiedText } from '../../backups/render/volume-backups.ts';
-import { withBytes } from '../../../../common/pure/progress-text.ts';
+import { withBytes } from '../../../../common/pure/text/progress-text.ts';
 
 /** Copies that `volume ls` names; it counts the others. */
 const namedCopies = 4;

@@ -1,7 +1,7 @@
 // How far the restore of a whole cluster has come.
-import { taskCode } from '../../../specs/task-code.ts';
-import { formatRfc3339 } from '../../../../common/pure/rfc3339.ts';
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { taskCode } from '../../../specs/tasks/task-code.ts';
+import { formatRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import {
   RestoreStage,
   Table,
@@ -21,7 +21,7 @@ import { holdText, lostHomeHold } from '../../../volumes/rules/holds.ts';
 import { describeVolume } from '../../../volumes/rules/policy.ts';
 import { isRestorable } from '../../rules/unrestored.ts';
 import { volumeRow } from '../../../volumes/rules/users.ts';
-import { whyNotRehearsed } from '../../../specs/rehearsal-mounts.ts';
+import { whyNotRehearsed } from '../../../specs/services/rehearsal-mounts.ts';
 import { isRehearsal } from '../../../store/cluster-restore.ts';
 import { dependenciesOf } from '../../../store/dependency-label.ts';
 import type { NodeRow, ServiceRow } from '../../../store/rows.ts';

@@ -12,7 +12,7 @@ import { FilterPipeline } from '../../../scheduler/filters/pipeline.ts';
 import { noLoad, withTasks, type NodeLoad } from '../../../scheduler/node-index.ts';
 import { demandOf } from '../../../scheduler/place-group.ts';
 import { isSticky } from '../../../lifecycle/sticky-node.ts';
-import { isSameVersion } from '../../../specs/same-container.ts';
+import { isSameVersion } from '../../../specs/tasks/same-container.ts';
 import { compareText } from '../../../store/order.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../store/rows.ts';
 import type { PartRow } from '../../../store/tables/stacks.ts';

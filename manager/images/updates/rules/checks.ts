@@ -20,7 +20,7 @@ import {
   type TagCheck,
   type TagMention,
 } from '../../../../proto/gen/objects.ts';
-import { architectureName, architectureOf } from '../../../specs/architecture.ts';
+import { architectureName, architectureOf } from '../../../specs/nodes/architecture.ts';
 import { imageOf } from '../../rules/image-fetch.ts';
 import { pinnedImage } from '../../rules/image-pin.ts';
 import type { Draft } from '../../../store/decider.ts';

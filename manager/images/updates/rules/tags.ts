@@ -6,7 +6,7 @@ import {
 } from '../../../../common/pure/images/update-schedule.ts';
 import { Table, type TagCheck } from '../../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { isScheduled } from '../../../specs/cron-labels.ts';
+import { isScheduled } from '../../../specs/services/cron-labels.ts';
 import { pinnedImage, pinOf } from '../../rules/image-pin.ts';
 import { isRehearsal, isRestoring } from '../../../store/cluster-restore.ts';
 import { compareText } from '../../../store/order.ts';

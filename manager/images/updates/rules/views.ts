@@ -1,5 +1,5 @@
 // What users are told about outdated images and a schedule's releases.
-import { formatRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import {
   Table,
   CheckpointState,

@@ -5,7 +5,7 @@ import { createSecureContext } from 'node:tls';
 import { jwtAuthenticator, nkeyAuthenticator, type ConnectionOptions } from 'nats';
 
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
-import { decodeText } from '../../../../common/pure/text.ts';
+import { decodeText } from '../../../../common/pure/text/text.ts';
 import type { NatsLogin, NatsSecret, NatsSettings } from './settings.ts';
 
 export type Credentials = Pick<ConnectionOptions, 'user' | 'pass' | 'token' | 'authenticator'> & {

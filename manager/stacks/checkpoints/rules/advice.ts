@@ -1,6 +1,6 @@
 // Tells the user how to undo what a failed release has done to the data.
 import { asId } from '../../../../common/pure/ids.ts';
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import {
   type Release,
   type CheckpointVolume,
@@ -14,7 +14,7 @@ import type { StoreView } from '../../../store/view.ts';
 import { allReleases, keptCheckpoints, partsOf } from '../../rules/stack.ts';
 import { defaultCheckpoint, endsFailures, failuresBefore, unrepairedFailure } from './retention.ts';
 import { isJobSpec } from '../../../store/job.ts';
-import { isScheduled } from '../../../specs/cron-labels.ts';
+import { isScheduled } from '../../../specs/services/cron-labels.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import { activeOperation } from '../../../volumes/rules/changes.ts';
 import { nodeRef } from '../../../volumes/rules/copies.ts';

@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import { CheckpointState, type Checkpoint } from '../../../../proto/gen/objects.ts';
 import type { CheckpointSummary, OmissionKind } from '../../../../proto/http/checkpoints.ts';
 import type { StoreView } from '../../../store/view.ts';

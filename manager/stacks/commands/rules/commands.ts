@@ -10,7 +10,7 @@ import { isStalled } from '../../../lifecycle/node-health.ts';
 import type { Activity } from '../../../operations/activity.ts';
 import { onStack, rulingOn } from '../../../operations/ruling.ts';
 import { deployedStack } from '../../rules/deployed.ts';
-import { joinedServiceIds } from '../../../specs/shares.ts';
+import { joinedServiceIds } from '../../../specs/services/shares.ts';
 import { isKeptStopped } from '../../rules/stopped.ts';
 import { nodeIs } from '../../../store/node-status.ts';
 import { isStopped } from '../../../store/replicas.ts';

@@ -1,6 +1,6 @@
 // The record of a stack's data: which service has or had which data at which path. The volume's row says where that data is.
 import { containerPathOf } from '../../../../common/pure/volumes/image-volumes.ts';
-import { labelWord, VerbLabel, VolumeLabel } from '../../../../common/pure/labels.ts';
+import { labelWord, VerbLabel, VolumeLabel } from '../../../../common/pure/labels/labels.ts';
 import {
   encodeDataMount,
   newDataMount,
@@ -28,7 +28,7 @@ import {
 } from '../../rules/stack.ts';
 import { pinnedImage } from '../../../images/rules/image-pin.ts';
 import { pgdataIn } from '../../../../common/pure/volumes/databases.ts';
-import { compareText } from '../../../../common/pure/text.ts';
+import { compareText } from '../../../../common/pure/text/text.ts';
 import { versionOfTag, stepBetween } from '../../../../common/pure/volumes/database-versions.ts';
 
 export function mountsOf(spec: ServiceSpec | undefined): readonly Mount[] {

@@ -8,8 +8,8 @@ import {
   type VolumeHome,
   type VolumeOperation,
 } from '../../../../proto/gen/objects.ts';
-import { isScheduled } from '../../../specs/cron-labels.ts';
-import { latestRun } from '../../../specs/job.ts';
+import { isScheduled } from '../../../specs/services/cron-labels.ts';
+import { latestRun } from '../../../specs/services/job.ts';
 import type { ServiceRow } from '../../../store/rows.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { volumeRow, volumesOfService } from '../../../volumes/rules/users.ts';

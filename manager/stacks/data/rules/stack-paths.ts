@@ -1,4 +1,4 @@
-import { forLastRelease } from '../../../../common/pure/last-release.ts';
+import { forLastRelease } from '../../../../common/pure/cluster/last-release.ts';
 import { Table } from '../../../../proto/gen/objects.ts';
 import type { StackPaths } from '../../../../proto/http/stack-paths.ts';
 import type { StoreView } from '../../../store/view.ts';

@@ -1,6 +1,6 @@
 // Project files that a container has changed too. Only the node of a writable copy can find them.
 import type { NodeId } from '../../../../common/pure/ids.ts';
-import { splitStatusMessage } from '../../../../common/pure/older-texts.ts';
+import { splitStatusMessage } from '../../../../common/pure/cluster/older-texts.ts';
 import {
   cleanTarget,
   filesAnswer,

@@ -1,4 +1,4 @@
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import type { ServiceSpec } from '../../../../proto/gen/specs.ts';
 import { shortName, stackOf } from '../../rules/stack.ts';
 

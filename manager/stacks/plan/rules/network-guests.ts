@@ -1,7 +1,7 @@
-import { isTargetOf } from '../../../../common/pure/share-targets.ts';
+import { isTargetOf } from '../../../../common/pure/docker/share-targets.ts';
 import type { ServiceSpec, Share } from '../../../../proto/gen/specs.ts';
 import { deployedStack } from '../../rules/deployed.ts';
-import { sharesOf, sharingServices } from '../../../specs/shares.ts';
+import { sharesOf, sharingServices } from '../../../specs/services/shares.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { activeRelease, partsOf } from '../../rules/stack.ts';
 

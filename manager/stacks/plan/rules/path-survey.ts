@@ -1,5 +1,5 @@
 // Decides from the nodes' answers where host paths without a home may be placed.
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import type { CopyDetails } from '../../../../proto/gen/volumes.ts';
 import type { PlannedPath } from '../../../../proto/http/stacks.ts';
 import { nodeList, nodeName } from '../../../volumes/rules/copies.ts';

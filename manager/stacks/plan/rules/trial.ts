@@ -1,6 +1,6 @@
 // The scheduling trial of a plan. It packs the tasks greedily, and the scheduler may choose other nodes.
 import { asId } from '../../../../common/pure/ids.ts';
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability, type ServiceSpec } from '../../../../proto/gen/specs.ts';
 import { adoptionOf } from '../../../volumes/rules/adoption.ts';
 import { activeOperation } from '../../../volumes/rules/changes.ts';
@@ -20,7 +20,7 @@ import { Candidate } from '../../../scheduler/candidate.ts';
 import { FilterPipeline } from '../../../scheduler/filters/pipeline.ts';
 import { noLoad, withTasks, type NodeLoad } from '../../../scheduler/node-index.ts';
 import { demandOf } from '../../../scheduler/place-group.ts';
-import { nodeMatcher } from '../../../specs/constraint.ts';
+import { nodeMatcher } from '../../../specs/nodes/constraint.ts';
 import { isJobSpec } from '../../../store/job.ts';
 import { replicasUnder } from '../../../store/replicas.ts';
 import type { NodeRow, TaskRow } from '../../../store/rows.ts';

@@ -1,4 +1,4 @@
-import { formatRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import type { Preview } from '../../../../proto/gen/objects.ts';
 import type { StackPreview } from '../../../../proto/http/previews.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';

@@ -13,15 +13,20 @@ import { isPaused } from '../../../orchestrator/update/update-status.ts';
 import type { Evidence } from '../../../orchestrator/verdict/evidence.ts';
 import { verdictOf } from '../../../orchestrator/verdict/verdict.ts';
 import { volumeHoldOf } from '../../../volumes/rules/gate.ts';
-import { openCanary } from '../../../specs/open-canary.ts';
+import { openCanary } from '../../../specs/services/open-canary.ts';
 import { isStopped, replicasOf } from '../../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../../store/rows.ts';
 import { isTerminal, taskError, isPlaced, isRestarting } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { engineDoubt } from '../../../reports/timeline/engine-outage.ts';
 import { counted } from '../../../reports/timeline/names.ts';
-import { isStoppedForReboot, lastExitOf, upSinceMs, wasInterrupted } from '../../../specs/exits.ts';
-import { exitsSince } from '../../../../common/pure/restart-rules.ts';
+import {
+  isStoppedForReboot,
+  lastExitOf,
+  upSinceMs,
+  wasInterrupted,
+} from '../../../specs/tasks/exits.ts';
+import { exitsSince } from '../../../../common/pure/docker/restart-rules.ts';
 import { isInCrashLoop } from '../../../orchestrator/restart/backoff.ts';
 import { withoutEnvDetails } from '../../../../common/pure/access/private-text.ts';
 import {
@@ -35,9 +40,9 @@ import {
   mustStayUp,
   repeats,
   steadyMs,
-} from '../../../specs/serving.ts';
-import { relapseText, hasRelapsed, unreadinessOf } from '../../../specs/readiness.ts';
-import { reportedCode, taskCode } from '../../../specs/task-code.ts';
+} from '../../../specs/tasks/serving.ts';
+import { relapseText, hasRelapsed, unreadinessOf } from '../../../specs/tasks/readiness.ts';
+import { reportedCode, taskCode } from '../../../specs/tasks/task-code.ts';
 import type { ConditionCause, ServiceCondition } from '../../../../proto/http/conditions.ts';
 import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type { WarmUp } from './exemptions.ts';

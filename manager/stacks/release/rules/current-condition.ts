@@ -1,14 +1,14 @@
 // The condition of a service outside a release, as the API and the reports show it.
-import { blamedTaskIn } from '../../../../common/pure/older-texts.ts';
+import { blamedTaskIn } from '../../../../common/pure/cluster/older-texts.ts';
 import type { ServiceCondition } from '../../../../proto/http/conditions.ts';
 import { hasBackedOff, isInCrashLoop } from '../../../orchestrator/restart/backoff.ts';
 import { Freshness } from '../../../orchestrator/slot/freshness.ts';
 import { isWanted } from '../../../orchestrator/slot/slot.ts';
 import { newsCode } from '../../../orchestrator/update/update-status.ts';
 import { isDeployed } from '../../rules/deployed.ts';
-import { isStoppedForReboot } from '../../../specs/exits.ts';
-import { isKnownToWork, keepsExiting } from '../../../specs/serving.ts';
-import { taskCode } from '../../../specs/task-code.ts';
+import { isStoppedForReboot } from '../../../specs/tasks/exits.ts';
+import { isKnownToWork, keepsExiting } from '../../../specs/tasks/serving.ts';
+import { taskCode } from '../../../specs/tasks/task-code.ts';
 import { isJobSpec } from '../../../store/job.ts';
 import { replicasOf } from '../../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../../store/rows.ts';

@@ -1,6 +1,6 @@
 import { serverOfImage } from '../../../../common/pure/volumes/databases.ts';
 import { runtimeDependencies } from '../../rules/compose-dependencies.ts';
-import { hasHealthCheck, mustStayUp } from '../../../specs/serving.ts';
+import { hasHealthCheck, mustStayUp } from '../../../specs/tasks/serving.ts';
 import { servicesOfStack, stackOf } from '../../rules/stack.ts';
 import type { ServiceRow } from '../../../store/rows.ts';
 import type { StoreView } from '../../../store/view.ts';

@@ -2,8 +2,8 @@
 import { PartAction, type Release } from '../../../../proto/gen/objects.ts';
 import { RestartCondition, type ServiceSpec } from '../../../../proto/gen/specs.ts';
 import { isSameSpec } from '../../../reports/timeline/spec-changes.ts';
-import { lastExitOf } from '../../../specs/exits.ts';
-import { hasCrashed, hasHealthCheck, mustStayUp } from '../../../specs/serving.ts';
+import { lastExitOf } from '../../../specs/tasks/exits.ts';
+import { hasCrashed, hasHealthCheck, mustStayUp } from '../../../specs/tasks/serving.ts';
 import type { TaskRow } from '../../../store/rows.ts';
 import type { PartRow } from '../../../store/tables/stacks.ts';
 import { isLive } from '../../../store/task-state.ts';

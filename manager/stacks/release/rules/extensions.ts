@@ -17,7 +17,7 @@ import type { StoreView } from '../../../store/view.ts';
 import { putRelease, readReleases, serviceOfPart, tasksOfRemoved } from '../../rules/stack.ts';
 import { isUp } from '../../../store/task-state.ts';
 import { copiedVolumes } from '../../checkpoints/rules/scope.ts';
-import { longestTimeoutMs } from '../../../specs/routes.ts';
+import { longestTimeoutMs } from '../../../specs/routes/routes.ts';
 import { takingRelease } from '../../checkpoints/rules/steps.ts';
 
 /** A shorter wait moves no deadline. A longer one is stored this often, so that a new leader knows it. */

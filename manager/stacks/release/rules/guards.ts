@@ -1,10 +1,10 @@
 // Which guards a stack's routes have during a release, and after it has failed. A guard exists before what it guards, and outlasts it.
-import { restrictsAccess, routesOf } from '../../../../common/pure/service-routes.ts';
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { restrictsAccess, routesOf } from '../../../../common/pure/routes/service-routes.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import { PartAction, ReleaseState, type Release } from '../../../../proto/gen/objects.ts';
 import type { ForwardAuth, HttpRoute, ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { asksLogin, isSameLogin, newLogins } from '../../../specs/forward-auth.ts';
-import { labelledRoutes, withGuardsOf, withRoutes } from '../../../specs/kept-guards.ts';
+import { asksLogin, isSameLogin, newLogins } from '../../../specs/routes/forward-auth.ts';
+import { labelledRoutes, withGuardsOf, withRoutes } from '../../../specs/routes/kept-guards.ts';
 import { isMember, lastGood, partsOf, serviceOfPart, servicesOfStack } from '../../rules/stack.ts';
 import type { PartRow, StackRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';

@@ -11,7 +11,7 @@ import { nodeHold } from '../../../lifecycle/update-hold.ts';
 import { nodeIs } from '../../../store/node-status.ts';
 import { engineDoubt } from '../../../reports/timeline/engine-outage.ts';
 import { runtimeDependencies } from '../../rules/compose-dependencies.ts';
-import { lacksEngine } from '../../../specs/serving.ts';
+import { lacksEngine } from '../../../specs/tasks/serving.ts';
 import { stackOf, tasksOfRemoved } from '../../rules/stack.ts';
 
 /** Names the impaired nodes on which a service's tasks fail, start or stop, so that a verdict does not blame the version alone. */

@@ -1,8 +1,8 @@
 // Shoal cannot tell a program that refuses a second instance from one that crashes, so the verdict names the setting.
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { mayBeSingleton } from '../../../lifecycle/overlap.ts';
-import { lastExitOf } from '../../../specs/exits.ts';
-import { reportedCode } from '../../../specs/task-code.ts';
+import { lastExitOf } from '../../../specs/tasks/exits.ts';
+import { reportedCode } from '../../../specs/tasks/task-code.ts';
 import type { ServiceRow } from '../../../store/rows.ts';
 import type { StoreView } from '../../../store/view.ts';
 import type { Condition } from './condition.ts';

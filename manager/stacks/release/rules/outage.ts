@@ -3,8 +3,8 @@ import { ReleaseState, TaskState, type Release } from '../../../../proto/gen/obj
 import { shortList } from '../../../../proto/http/doctor-report.ts';
 import { mayMigrate } from '../../../lifecycle/tie.ts';
 import { isWanted } from '../../../orchestrator/slot/slot.ts';
-import { commonHosts } from '../../../specs/routes.ts';
-import { isServing, isWorking, mustStayUp } from '../../../specs/serving.ts';
+import { commonHosts } from '../../../specs/routes/routes.ts';
+import { isServing, isWorking, mustStayUp } from '../../../specs/tasks/serving.ts';
 import { deadTasksOf } from '../../../store/node-status.ts';
 import type { ServiceRow, TaskRow } from '../../../store/rows.ts';
 import type { PartRow, StackRow } from '../../../store/tables/stacks.ts';
@@ -13,7 +13,7 @@ import type { FailingRoute } from '../../../traffic/failing-routes.ts';
 import { progressOf, type PartProgress } from './progress.ts';
 import { probedOf } from './route-probes.ts';
 import { activeRelease, partsOf, predecessorsOf, releaseTitle } from '../../rules/stack.ts';
-import { routesOf } from '../../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../../common/pure/routes/service-routes.ts';
 
 /** An ordinary stop-first update is over sooner. */
 export const noticeMs = 30_000;

@@ -9,8 +9,8 @@ import {
   type ReleaseFault,
 } from '../../../../proto/gen/objects.ts';
 import type { Evidence } from '../../../orchestrator/verdict/evidence.ts';
-import { isScheduled } from '../../../specs/cron-labels.ts';
-import { isSameVersion } from '../../../specs/same-container.ts';
+import { isScheduled } from '../../../specs/services/cron-labels.ts';
+import { isSameVersion } from '../../../specs/tasks/same-container.ts';
 import { isJobSpec } from '../../../store/job.ts';
 import type { ServiceRow } from '../../../store/rows.ts';
 import type { PartRow } from '../../../store/tables/stacks.ts';

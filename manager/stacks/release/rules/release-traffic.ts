@@ -4,7 +4,7 @@ import {
   type RequestTally,
   type ServiceLifecycle,
 } from '../../../../proto/gen/objects.ts';
-import { openCanary } from '../../../specs/open-canary.ts';
+import { openCanary } from '../../../specs/services/open-canary.ts';
 import { tallyText } from '../../../traffic/rollout-words.ts';
 import type { PartProgress } from './progress.ts';
 

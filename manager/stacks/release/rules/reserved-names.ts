@@ -5,7 +5,7 @@ import {
   type Release,
   type ReservedName,
 } from '../../../../proto/gen/objects.ts';
-import { networksOf } from '../../../specs/host-sharing.ts';
+import { networksOf } from '../../../specs/services/host-sharing.ts';
 import type { StoreEvent } from '../../../store/events.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';

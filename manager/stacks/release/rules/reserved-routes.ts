@@ -2,12 +2,12 @@
 // that way, and a guarded path is not served by the route above it.
 import { ReleaseState, Table } from '../../../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { pageHosts, routeLookup } from '../../../specs/access-guards.ts';
-import { commonHosts, routeOwner, servedRoutes } from '../../../specs/routes.ts';
+import { pageHosts, routeLookup } from '../../../specs/routes/access-guards.ts';
+import { commonHosts, routeOwner, servedRoutes } from '../../../specs/routes/routes.ts';
 import type { StoreEvent } from '../../../store/events.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { activeRelease, latestRelease, partsOf } from '../../rules/stack.ts';
-import { restrictsAccess, routesOf } from '../../../../common/pure/service-routes.ts';
+import { restrictsAccess, routesOf } from '../../../../common/pure/routes/service-routes.ts';
 
 /** The reserved hosts with their route, by the names of its service and of itself. */
 export function reservedRoutes(view: StoreView): ReadonlyMap<string, HttpRoute> {

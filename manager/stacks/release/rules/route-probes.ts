@@ -7,8 +7,8 @@ import {
   type Release,
 } from '../../../../proto/gen/objects.ts';
 import type { RouteProbe } from '../../../../proto/gen/routes.ts';
-import { isGoodStatus, probeOf } from '../../../specs/route-probe.ts';
-import { isServing, servesTraffic } from '../../../specs/serving.ts';
+import { isGoodStatus, probeOf } from '../../../specs/routes/route-probe.ts';
+import { isServing, servesTraffic } from '../../../specs/tasks/serving.ts';
 import type { ServiceRow, TaskRow } from '../../../store/rows.ts';
 import type { PartRow, StackRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';
@@ -19,7 +19,7 @@ import {
   serviceOfPart,
   stackOf,
 } from '../../rules/stack.ts';
-import { routesOf, routeTitle } from '../../../../common/pure/service-routes.ts';
+import { routesOf, routeTitle } from '../../../../common/pure/routes/service-routes.ts';
 
 /** Stands for a probe without a response. */
 export const gatewayTimeout = 504;

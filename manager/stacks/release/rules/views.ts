@@ -1,5 +1,5 @@
 // Stacks and releases as the API shows them. No spec leaves the store here.
-import { formatRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import {
   PartAction,
   ReleaseState,
@@ -11,8 +11,8 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type * as http from '../../../../proto/http/stacks.ts';
-import { publishedTargets } from '../../../specs/readiness.ts';
-import { hasHealthCheck, isServing } from '../../../specs/serving.ts';
+import { publishedTargets } from '../../../specs/tasks/readiness.ts';
+import { hasHealthCheck, isServing } from '../../../specs/tasks/serving.ts';
 import { compareText } from '../../../store/order.ts';
 import type { ServiceRow, TaskRow } from '../../../store/rows.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';
@@ -38,7 +38,7 @@ import {
   allReleases,
 } from '../../rules/stack.ts';
 import { seededByStack, volumesOfStack } from '../../data/rules/stack-volumes.ts';
-import { pathWarning } from '../../../specs/path-warning.ts';
+import { pathWarning } from '../../../specs/nodes/path-warning.ts';
 import { isVisiblePreview, previewView } from '../../previews/rules/previews.ts';
 import { probedOf, probeWarning } from './route-probes.ts';
 import { checkpointView } from '../../checkpoints/rules/views.ts';

@@ -3,7 +3,7 @@ import type { Release } from '../../../../proto/gen/objects.ts';
 import { shortList } from '../../../../proto/http/doctor-report.ts';
 import { mustStop } from '../../../lifecycle/overlap.ts';
 import { awaitedByRelease } from '../../../operations/turns.ts';
-import { isScheduled } from '../../../specs/cron-labels.ts';
+import { isScheduled } from '../../../specs/services/cron-labels.ts';
 import { partsOf } from '../../rules/stack.ts';
 import { isActiveRun, isJobSpec } from '../../../store/job.ts';
 import type { TaskRow } from '../../../store/rows.ts';

@@ -6,7 +6,7 @@ import {
 import { StepState, TaskState, type Release } from '../../../../proto/gen/objects.ts';
 import { hasMetClients } from '../../rules/data-hold.ts';
 import { imageOf } from '../../../images/rules/image-fetch.ts';
-import { hasCrashed } from '../../../specs/serving.ts';
+import { hasCrashed } from '../../../specs/tasks/serving.ts';
 import { allReleases, partsOf, predecessorsOf, serviceOfPart } from '../../rules/stack.ts';
 import type { TaskRow } from '../../../store/rows.ts';
 import type { PartRow, StackRow } from '../../../store/tables/stacks.ts';

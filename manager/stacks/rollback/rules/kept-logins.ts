@@ -1,7 +1,7 @@
 // A rollback leaves a login service as it is if that service, or its settings, are part of a guard that stays.
 import { StepState, type Release } from '../../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { newLogins } from '../../../specs/forward-auth.ts';
+import { newLogins } from '../../../specs/routes/forward-auth.ts';
 import { imageOf } from '../../../images/rules/image-fetch.ts';
 import { partsOf, predecessorsOf, serviceOfPart, stackOf } from '../../rules/stack.ts';
 import type { PartRow, StackRow } from '../../../store/tables/stacks.ts';

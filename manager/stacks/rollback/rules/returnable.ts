@@ -9,7 +9,7 @@ import {
 import { PublishMode, type ServiceSpec } from '../../../../proto/gen/specs.ts';
 import { nodeLocalNetworks } from '../../../allocator/attachments.ts';
 import { imageOf } from '../../../images/rules/image-fetch.ts';
-import { sharesOf } from '../../../specs/shares.ts';
+import { sharesOf } from '../../../specs/services/shares.ts';
 import { putRelease } from '../../rules/stack.ts';
 import { hasFeature } from '../../../store/levels.ts';
 import type { PartRow, StackRow } from '../../../store/tables/stacks.ts';

@@ -11,8 +11,8 @@ import { withImageMounts } from '../slots.ts';
 import { commonMounts, databaseIn, directoryOf, isShipped, volumeOf } from './writers.ts';
 import { databaseAtPath } from '../../../../common/pure/volumes/databases.ts';
 import { isOfStopped } from '../../../stacks/rules/stopped.ts';
-import { isStoppedForReboot } from '../../../specs/exits.ts';
-import { isEndedOneOff } from '../../../specs/job.ts';
+import { isStoppedForReboot } from '../../../specs/tasks/exits.ts';
+import { isEndedOneOff } from '../../../specs/services/job.ts';
 import { isFenced } from '../../../standby/rules/fenced.ts';
 import { nodeIs } from '../../../store/node-status.ts';
 

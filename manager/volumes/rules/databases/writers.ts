@@ -1,7 +1,7 @@
 // What a service writes to, whether that is a database, and whether its user has allowed several writers.
 import { databaseAtPath, databaseOfImage } from '../../../../common/pure/volumes/databases.ts';
 import { containerPathOf } from '../../../../common/pure/volumes/image-volumes.ts';
-import { ComposeLabel } from '../../../../common/pure/labels.ts';
+import { ComposeLabel } from '../../../../common/pure/labels/labels.ts';
 import {
   MountType,
   VolumePolicy,

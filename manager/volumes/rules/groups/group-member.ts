@@ -1,10 +1,10 @@
 // Where one member of a placement group may run, whatever the others need.
-import { ComposeLabel } from '../../../../common/pure/labels.ts';
+import { ComposeLabel } from '../../../../common/pure/labels/labels.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { NodeAvailability, PublishMode } from '../../../../proto/gen/specs.ts';
-import { hasBehaviour } from '../../../specs/behaviours.ts';
-import { nodeMatcher } from '../../../specs/constraint.ts';
-import { lastPlaced } from '../../../specs/succession.ts';
+import { hasBehaviour } from '../../../specs/services/behaviours.ts';
+import { nodeMatcher } from '../../../specs/nodes/constraint.ts';
+import { lastPlaced } from '../../../specs/tasks/succession.ts';
 import type { NodeRow, ServiceRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
@@ -14,7 +14,7 @@ import { isHostPath } from '../policy.ts';
 import { hasUnrecordedVolumes } from '../slots.ts';
 import { slotUsesOf, volumeRow } from '../users.ts';
 import { allowsWriters, isShipped, replicasAtMost } from '../databases/writers.ts';
-import { sharedServices } from '../../../specs/shares.ts';
+import { sharedServices } from '../../../specs/services/shares.ts';
 import { deviceHolders } from '../device-holders.ts';
 import { nodeIs } from '../../../store/node-status.ts';
 

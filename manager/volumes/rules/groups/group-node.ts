@@ -7,9 +7,9 @@ import type { StoreView } from '../../../store/view.ts';
 import { missedTarget, isOpen, memberOf, type Member } from './group-member.ts';
 import { isGrouped, isHub, isRequired, membersWith } from './groups.ts';
 import { cannotLeave, keepsVolumes } from '../holds.ts';
-import { unreachedNodes } from '../../../specs/paths.ts';
+import { unreachedNodes } from '../../../specs/nodes/paths.ts';
 import { awaitsEngine, nodeIs } from '../../../store/node-status.ts';
-import { haveDied } from '../../../specs/dead-tasks.ts';
+import { haveDied } from '../../../specs/tasks/dead-tasks.ts';
 
 /** What only some callers know. */
 export interface GroupFacts {

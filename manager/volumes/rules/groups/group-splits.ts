@@ -1,6 +1,6 @@
 // Words a link whose services are on different nodes, for plans and problems.
 import { asId } from '../../../../common/pure/ids.ts';
-import { ComposeLabel } from '../../../../common/pure/labels.ts';
+import { ComposeLabel } from '../../../../common/pure/labels/labels.ts';
 import type { NodeRow, ServiceRow } from '../../../store/rows.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { nodeName, nodeRef } from '../copies.ts';

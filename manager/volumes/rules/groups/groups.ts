@@ -1,5 +1,5 @@
 // Placement groups: the services that links connect, and that therefore run on one node.
-import { groupLabel, labelWord } from '../../../../common/pure/labels.ts';
+import { groupLabel, labelWord } from '../../../../common/pure/labels/labels.ts';
 import { Table } from '../../../../proto/gen/objects.ts';
 import { LinkRole, type GroupLink, type ServiceSpec } from '../../../../proto/gen/specs.ts';
 import { groupsKey, hubKey, linkKey } from '../../../store/buckets.ts';

@@ -3,7 +3,7 @@ import { mkdir, mkdtempDisposable, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
 import type { Store } from '../../../../manager/store/store.ts';
 import { shoalProgram } from '../../../e2e/lib/shoal-node.ts';

@@ -11,7 +11,7 @@ import { NodeClock } from '../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../common/platform/engine/client.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { taskLabels } from '../../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../../common/pure/docker/task-labels.ts';
 import { NodeBackupClient } from '../../../../manager/backups/repository/node-client.ts';
 import { BackupPass, newKeepPolicy, newResticRepository } from '../../../../proto/gen/backups.ts';
 import { newAssignedVolume, newAssignment } from '../../../../proto/gen/dispatcher.ts';

@@ -1,7 +1,7 @@
 // The data plane on two real hosts with real engines. The test plays the dispatcher. Its steps build on each other.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { dnsPort } from '../../../../common/pure/data-plane.ts';
+import { dnsPort } from '../../../../common/pure/net/data-plane.ts';
 import {
   newBalancing,
   newNetworkUpdate,

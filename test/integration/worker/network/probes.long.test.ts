@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
-import { peerPort } from '../../../../common/pure/data-plane.ts';
+import { peerPort } from '../../../../common/pure/net/data-plane.ts';
 import { routedBridgeName } from '../../../../worker/dataplane/kernel/node-plan.ts';
 import { overlay } from '../../../lib/worker/network-fixture.ts';
 import { Namespaces } from '../../lib/namespaces.ts';

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../common/platform/engine/client.ts';
-import { taskLabels } from '../../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../../common/pure/docker/task-labels.ts';
 import { beginOperation, putHome } from '../../../../manager/volumes/rules/changes.ts';
 import { homeOf, putOp } from '../../../../manager/store/ops.ts';
 import * as objects from '../../../../proto/gen/objects.ts';

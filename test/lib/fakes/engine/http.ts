@@ -7,7 +7,7 @@ import type {
   NetworkCreateBody,
   PullProgress,
 } from '../../../../common/ports/engine-api.ts';
-import { concatBytes } from '../../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
 import type { FakeEngine } from './fake-engine.ts';
 

@@ -1,5 +1,5 @@
 // A model of a host's network devices, and of the routes, neighbours and forwarding entries of the VXLAN device.
-import { parseCidr } from '../../../../common/pure/ipv4.ts';
+import { parseCidr } from '../../../../common/pure/net/ipv4.ts';
 import type { FakeNetwork } from '../engine/networks.ts';
 import { Refusal } from './nftables.ts';
 

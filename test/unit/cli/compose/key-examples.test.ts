@@ -12,8 +12,8 @@ import { projectDisk } from '../../../../cli/commands/stacks/platform/project-di
 import { prepareProject } from '../../../../cli/commands/stacks/project.ts';
 import { projectKeys, serviceKeys } from '../../../../cli/compose/translate/extension.ts';
 import { buildProgram } from '../../../../cli/program.ts';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
-import { labelOfKey } from '../../../../common/pure/label-keys.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
+import { labelOfKey } from '../../../../common/pure/labels/label-keys.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { newFileTree, newFileTreeSpec } from '../../../../proto/gen/objects.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { objectName } from '../../../../cli/compose/translate/names.ts';
 import { translateProject } from '../../../../cli/compose/translate/translate.ts';
-import { VolumeLabel } from '../../../../common/pure/labels.ts';
+import { VolumeLabel } from '../../../../common/pure/labels/labels.ts';
 import { SpecTemplates } from '../../../../common/pure/template/spec-templates.ts';
 import { checkServiceSpec } from '../../../../manager/controlapi/validate/service-spec.ts';
 import { readServiceSpec } from '../../../../node/httpapi/shapes/service-spec-reader.ts';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
 
 const facts = {
   readFile: (path) => (path === '/p/key' ? Buffer.from('s3cret') : { error: `${path} is missing` }),

@@ -9,7 +9,7 @@ import { renderNodeList } from '../../../../cli/commands/node/render/node-list.t
 import { renderServiceList } from '../../../../cli/commands/service/render/service-list.ts';
 import { renderTaskList } from '../../../../cli/commands/task/render/task-list.ts';
 import { readNode, readService, readTask } from '../../../../cli/render/views.ts';
-import { parseExactJson } from '../../../../common/pure/json.ts';
+import { parseExactJson } from '../../../../common/pure/text/json.ts';
 import { nodeJson, nowMs, serviceJson, taskJson } from '../../../lib/cli/cli-objects.ts';
 
 const services = ['web', 'db'].map((name) => readService(serviceJson({ id: name, name })));

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 
 import { renderNode } from '../../../../cli/commands/node/render/node-text.ts';
 import { renderService } from '../../../../cli/commands/service/render/service-text.ts';
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { formatDuration } from '../../../../common/pure/duration.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
+import { formatDuration } from '../../../../common/pure/time/duration.ts';
 import { nodeJson, nowMs, portJson, serviceJson } from '../../../lib/cli/cli-objects.ts';
 import { expectGolden } from '../../../lib/golden.ts';
 

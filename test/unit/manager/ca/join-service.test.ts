@@ -1,7 +1,7 @@
 // Tests node joins and certificate renewals over an in-process store and a recording signer: which
 // node and role a key gets, and every reason for refusal.
 import { beforeEach, describe, expect, test } from 'vitest';
-import { floorLevel } from '../../../../common/pure/feature-levels.ts';
+import { floorLevel } from '../../../../common/pure/cluster/feature-levels.ts';
 import type { PeerIdentity } from '../../../../common/ports/identity.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';

@@ -1,7 +1,7 @@
 // Certificate lifetimes, and which nodes get a certificate by proof of their key. Real keys, a store in this process.
 import { beforeEach, expect, test } from 'vitest';
-import { floorLevel } from '../../../../common/pure/feature-levels.ts';
-import { renewExpiredLabel } from '../../../../common/pure/labels.ts';
+import { floorLevel } from '../../../../common/pure/cluster/feature-levels.ts';
+import { renewExpiredLabel } from '../../../../common/pure/labels/labels.ts';
 
 import { limits } from '../../../../common/pure/limits.ts';
 import { certificateDer, certificateFacts } from '../../../../node/identity/certificate.ts';

@@ -1,13 +1,13 @@
 /** Shows that the label registry matches admission and docs/reference/labels.md; `vitest --update` rewrites the page. */
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
-import { knownLabels } from '../../../../common/pure/labels.ts';
+import { knownLabels } from '../../../../common/pure/labels/labels.ts';
 import { admit } from '../../../lib/manager/admission.ts';
 import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
 
 const introduction = `# Labels
 
-<!-- Generated from common/pure/labels.ts by \`vitest run test/unit/manager/controlapi/labels.test.ts --update\`. -->
+<!-- Generated from common/pure/labels/labels.ts by \`vitest run test/unit/manager/controlapi/labels.test.ts --update\`. -->
 
 Shoal stores its settings as labels. **In a Compose file, write [the keys of \`x-shoal\`](x-shoal.md) instead**, which set these labels for you. You need the labels themselves with \`shoal service\`, \`docker service\` and \`docker stack\`:
 

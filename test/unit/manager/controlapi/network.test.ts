@@ -1,7 +1,7 @@
 // Shows how networks are created, used by services and removed, with the control API and the allocator over one store.
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import { predefinedNetworkIds } from '../../../../common/pure/network-kinds.ts';
+import { predefinedNetworkIds } from '../../../../common/pure/net/network-kinds.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { addressCapacity } from '../../../../manager/allocator/address-source.ts';

@@ -1,13 +1,13 @@
 // HTTP routes through the control API over a real store: claims, ports, settings and reports.
 import { describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { predefinedNetworkIds } from '../../../../common/pure/network-kinds.ts';
+import { predefinedNetworkIds } from '../../../../common/pure/net/network-kinds.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { updateClusterChange } from '../../../../manager/controlapi/cluster/cluster.ts';
 import { RouteControl } from '../../../../manager/routes/route-control.ts';
 import { Freshness } from '../../../../manager/orchestrator/slot/freshness.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
-import { servedRoutes } from '../../../../manager/specs/routes.ts';
+import { servedRoutes } from '../../../../manager/specs/routes/routes.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { newNodeRouteReport } from '../../../../proto/gen/routes.ts';

@@ -4,7 +4,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { BuildControl } from '../../../../manager/images/pushed/build-control.ts';
 import { pushChange } from '../../../../manager/images/pushed/pushed-image.ts';
 import { pushedVersion } from '../../../../manager/controlapi/services/image.ts';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
 import { platformsOf } from '../../../../node/httpapi/release-images.ts';
 import { newImageVersion, newVolumeInventory } from '../../../../proto/gen/objects.ts';
 import { newPlatform } from '../../../../proto/gen/specs.ts';

@@ -1,7 +1,7 @@
 // Filters logs by text and end time.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../common/pure/text/utf8.ts';
 import { liveDelayMs } from '../../../../manager/logs/broker/line-merge.ts';
 import { containerOf, LogRig } from '../../../lib/worker/log-rig.ts';
 

@@ -7,7 +7,7 @@ import { seededRandom } from '../../../../common/pure/random.ts';
 import { ScaleDecider } from '../../../../manager/orchestrator/scale/scale.ts';
 import { timeAwake } from '../../../../manager/orchestrator/scale/sleep.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
-import { parseScaleLabels } from '../../../../manager/specs/scale-labels.ts';
+import { parseScaleLabels } from '../../../../manager/specs/services/scale-labels.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { replicasOf } from '../../../../manager/store/replicas.ts';

@@ -1,6 +1,6 @@
 // A node below the floor gets no session, so it counts as down while its containers run.
 import { expect, test } from 'vitest';
-import { floorLevel } from '../../../../common/pure/feature-levels.ts';
+import { floorLevel } from '../../../../common/pure/cluster/feature-levels.ts';
 import { nodeLoss } from '../../../../manager/lifecycle/course.ts';
 import { NodeState } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';

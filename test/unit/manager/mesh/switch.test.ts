@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import * as cli from '../../../../cli/commands/encryption/encryption.ts';
-import { Capability } from '../../../../common/pure/capabilities.ts';
+import { Capability } from '../../../../common/pure/cluster/capabilities.ts';
 import { runSteps } from '../../../../common/pure/steps.ts';
 import { topologyOf } from '../../../../manager/agents/dispatcher/topology.ts';
 import { recoverySet } from '../../../../manager/bootstrap/recovery.ts';
@@ -13,7 +13,7 @@ import {
 } from '../../../../manager/backups/cluster/rules/stored-state.ts';
 import { encryptionFindings } from '../../../../manager/reports/problems/encryption.ts';
 import { findRisks } from '../../../../manager/reports/risks/risk-list.ts';
-import { meshOf } from '../../../../manager/specs/mesh.ts';
+import { meshOf } from '../../../../manager/specs/nodes/mesh.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { readClusterSpec } from '../../../../node/httpapi/shapes/cluster.ts';
 import { newJoinRequest } from '../../../../proto/gen/managers.ts';

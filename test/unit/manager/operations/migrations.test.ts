@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { systemCalendar } from '../../../../common/platform/calendar.ts';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
 import { runJobChange, stopJobChange } from '../../../../manager/controlapi/services/job.ts';
 import { deadlines } from '../../../../manager/deadlines.ts';
 import { CronDecider } from '../../../../manager/orchestrator/job/cron.ts';

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { systemCalendar } from '../../../../common/platform/calendar.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { CronDecider } from '../../../../manager/orchestrator/job/cron.ts';
-import { hasJobCompleted, latestRun } from '../../../../manager/specs/job.ts';
+import { hasJobCompleted, latestRun } from '../../../../manager/specs/services/job.ts';
 import { isActiveRun } from '../../../../manager/store/job.ts';
 import type { ServiceRow } from '../../../../manager/store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../../../../manager/store/task-state.ts';

@@ -24,7 +24,7 @@ import {
   VolumeOperationKind,
   VolumeOperationState,
 } from '../../../../proto/gen/objects.ts';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 

@@ -1,8 +1,8 @@
 // Releases that give a database's data another image, and their rollbacks.
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
-import { VerbLabel } from '../../../../common/pure/labels.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
+import { VerbLabel } from '../../../../common/pure/labels/labels.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { withImage } from '../../../../manager/stacks/plan/images.ts';
 import { isSetByHand } from '../../../../manager/images/updates/rules/tags.ts';

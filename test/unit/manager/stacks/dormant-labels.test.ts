@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 
 import { runSteps } from '../../../../common/pure/steps.ts';
-import { routesOf } from '../../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../../common/pure/routes/service-routes.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { ProblemList } from '../../../../manager/reports/problems/problem-list.ts';
 import { systemCalendar as calendar } from '../../../../common/platform/calendar.ts';

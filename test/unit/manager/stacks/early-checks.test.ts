@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
-import { servesTraffic } from '../../../../manager/specs/serving.ts';
+import { servesTraffic } from '../../../../manager/specs/tasks/serving.ts';
 import { isStopped } from '../../../../manager/store/replicas.ts';
 import { reportOf, statusIn } from '../../../../worker/agent/task-reports.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
 import { groupFindings } from '../../../../manager/reports/problems/groups.ts';
 import { deleteFacetOp, homeOf } from '../../../../manager/store/ops.ts';
 import { isLive, isPlaced } from '../../../../manager/store/task-state.ts';
@@ -10,7 +10,7 @@ import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { Impairment, newVolumeInventory, NodeState, Table } from '../../../../proto/gen/objects.ts';
 import { newPlatform, NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
-import { keepVolumesLabel } from '../../../../common/pure/labels.ts';
+import { keepVolumesLabel } from '../../../../common/pure/labels/labels.ts';
 import { dataPlaceOf } from '../../../../manager/reports/explain/data-place.ts';
 import { whyNeverMoved } from '../../../../manager/lifecycle/overlap.ts';
 import { standardDeciders } from '../../../../manager/deciders.ts';

@@ -1,12 +1,12 @@
 // The guards that requests meet after each change set of a release, a rollback, or the update of a single service.
 import { describe, expect, test } from 'vitest';
 
-import { routesOf } from '../../../../common/pure/service-routes.ts';
+import { routesOf } from '../../../../common/pure/routes/service-routes.ts';
 import { endpointSetOf } from '../../../../manager/agents/dispatcher/endpoint-set.ts';
 import { reservedRoutes } from '../../../../manager/stacks/release/rules/reserved-routes.ts';
-import { routeLookup } from '../../../../manager/specs/access-guards.ts';
-import { parseRoutes } from '../../../../manager/specs/route-labels.ts';
-import { servedRoutes } from '../../../../manager/specs/routes.ts';
+import { routeLookup } from '../../../../manager/specs/routes/access-guards.ts';
+import { parseRoutes } from '../../../../manager/specs/routes/route-labels.ts';
+import { servedRoutes } from '../../../../manager/specs/routes/routes.ts';
 import { Table } from '../../../../proto/gen/objects.ts';
 import { RouteTls, UpdateFailureAction } from '../../../../proto/gen/specs.ts';
 import { context } from '../../../lib/manager/control-rig.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
 import { overlaySetOf } from '../../../../manager/agents/dispatcher/overlay-set.ts';
 import { runJobChange } from '../../../../manager/controlapi/services/job.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';

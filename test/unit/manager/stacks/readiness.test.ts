@@ -1,13 +1,13 @@
 /** The wait for a task's ports, with the managers' deciders and one agent's task runners together on virtual time. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { parseListeners } from '../../../../common/pure/listeners.ts';
+import { parseListeners } from '../../../../common/pure/net/listeners.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import { taskFeed } from '../../../../manager/agents/dispatcher/feed.ts';
 import { planReports } from '../../../../manager/agents/dispatcher/status-reports.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
-import { servesTraffic } from '../../../../manager/specs/serving.ts';
+import { servesTraffic } from '../../../../manager/specs/tasks/serving.ts';
 import { TaskState, UpdateState } from '../../../../proto/gen/objects.ts';
 import { reportOf } from '../../../../worker/agent/task-reports.ts';
 import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';

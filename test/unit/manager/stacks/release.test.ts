@@ -10,7 +10,7 @@ import { imageUsers } from '../../../../manager/images/pushed/rules/image-users.
 import { deadlines } from '../../../../manager/deadlines.ts';
 import { clusterSamples } from '../../../../manager/reports/metrics/cluster-samples.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
-import { steadyMs } from '../../../../manager/specs/serving.ts';
+import { steadyMs } from '../../../../manager/specs/tasks/serving.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 import { removeServiceChange } from '../../../../manager/controlapi/services/service.ts';
 import { certificateSources } from '../../../../manager/https/sources.ts';
-import { routeOwner } from '../../../../manager/specs/routes.ts';
+import { routeOwner } from '../../../../manager/specs/routes/routes.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const pruning = { volumes: { data: { name: 'shop_data' } }, options: { Prune: true } };

@@ -11,10 +11,10 @@ import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { requestOf, ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { RunnerNode } from '../../../lib/manager/runner-node.ts';
-import { servesTraffic } from '../../../../manager/specs/serving.ts';
+import { servesTraffic } from '../../../../manager/specs/tasks/serving.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 
 let rig, clock, nodes;

@@ -11,9 +11,9 @@ import { refusalFindings } from '../../../../manager/reports/problems/refusals.t
 import { topologyOf } from '../../../../manager/agents/dispatcher/topology.ts';
 import { withTrustedTasks } from '../../../../worker/dataplane/http/trusted-tasks.ts';
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
-import { checkRedirectLoops } from '../../../../manager/specs/redirect-loops.ts';
-import { parseRoutes } from '../../../../manager/specs/route-labels.ts';
-import { routesOf } from '../../../../common/pure/service-routes.ts';
+import { checkRedirectLoops } from '../../../../manager/specs/routes/redirect-loops.ts';
+import { parseRoutes } from '../../../../manager/specs/routes/route-labels.ts';
+import { routesOf } from '../../../../common/pure/routes/service-routes.ts';
 import { translateProject } from '../../../../cli/compose/translate/translate.ts';
 import { runStackMaintenance } from '../../../../cli/commands/stacks/maintenance.ts';
 import { maintenanceText } from '../../../../cli/commands/stacks/render/maintenance.ts';

@@ -15,7 +15,7 @@ import {
   wantChange,
 } from '../../../../manager/stacks/files/tree-changes.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
-import { privilegedSetting } from '../../../../manager/specs/privileged.ts';
+import { privilegedSetting } from '../../../../manager/specs/services/privileged.ts';
 import { newSeed, Table } from '../../../../proto/gen/objects.ts';
 import { fixedEntropy, testCipher } from '../../../lib/manager/consensus.ts';
 import { context } from '../../../lib/manager/control-rig.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { keptNotice } from '../../../../common/pure/stacks/tree-mounts.ts';
 import { beginCommand } from '../../../../cli/commands/compose/command.ts';
-import { VerbLabel } from '../../../../common/pure/labels.ts';
+import { VerbLabel } from '../../../../common/pure/labels/labels.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { pendingSeed } from '../../../../manager/volumes/rules/file-trees.ts';
 import { serviceCondition } from '../../../../manager/stacks/release/rules/current-condition.ts';
@@ -22,7 +22,7 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
 

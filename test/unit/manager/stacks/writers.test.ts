@@ -15,7 +15,7 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { admit } from '../../../lib/manager/admission.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
 import { isDeclared } from '../../../../manager/volumes/rules/users.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';

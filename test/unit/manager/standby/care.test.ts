@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { keepVolumesLabel } from '../../../../common/pure/labels.ts';
+import { keepVolumesLabel } from '../../../../common/pure/labels/labels.ts';
 import { leavingVolumes } from '../../../../manager/volumes/api/leaving-volumes.ts';
 import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
 import { VolumeMoveControl } from '../../../../manager/volumes/moves/volume-move-control.ts';

@@ -1,7 +1,7 @@
 // Shows that a store snapshot captures one point in time, can be read in chunks of any size, and is
 // refused if any byte is wrong.
 import { describe, expect, it } from 'vitest';
-import { concatBytes } from '../../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../../../common/pure/errors.ts';
 import { encodeSnapshotRecord, newSnapshotHeader } from '../../../../proto/gen/changeset.ts';
 import { TaskState, newTaskStatus } from '../../../../proto/gen/objects.ts';

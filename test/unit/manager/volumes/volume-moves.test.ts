@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { Capability } from '../../../../common/pure/capabilities.ts';
+import { Capability } from '../../../../common/pure/cluster/capabilities.ts';
 import { volumeRow } from '../../../../manager/volumes/rules/users.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import * as objects from '../../../../proto/gen/objects.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
-import { Capability } from '../../../../common/pure/capabilities.ts';
+import { Capability } from '../../../../common/pure/cluster/capabilities.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { VolumeControl } from '../../../../manager/volumes/api/volume-control.ts';
 import { putHome, putOperation } from '../../../../manager/volumes/rules/changes.ts';

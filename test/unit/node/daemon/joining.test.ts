@@ -6,7 +6,7 @@ import { fromStatus } from '../../../../common/platform/grpc/wire-errors.ts';
 import type { JoinRequest } from '../../../../proto/ports/node-control.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import { formatRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { formatRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import { createAuthority } from '../../../../manager/ca/authority.ts';
 import { X509Signer } from '../../../../manager/ca/signer/x509-signer.ts';
 import { enrol, planJoin } from '../../../../node/daemon/joining.ts';

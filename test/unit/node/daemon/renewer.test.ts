@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { noMetrics } from '../../../../common/ports/metrics.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { renewExpiredLabel } from '../../../../common/pure/labels.ts';
+import { renewExpiredLabel } from '../../../../common/pure/labels/labels.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { MemoryRpcServer } from '../../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';

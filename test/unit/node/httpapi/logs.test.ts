@@ -1,9 +1,9 @@
 // Asks for the logs of services and tasks over a cluster in memory, and takes the answer apart as clients do.
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { LogLineMessage, LogMessage } from '../../../../proto/ports/cluster-api.ts';
-import { concatBytes } from '../../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../../common/pure/text/bytes.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../common/pure/text/utf8.ts';
 import type { Response } from '../../../../node/httpapi/http.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
 

@@ -1,7 +1,7 @@
 // Two event streams become one: whole lines, nothing lost, and no source left running when the reader or another source ends.
 import { expect, test } from 'vitest';
 
-import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../common/pure/text/utf8.ts';
 import { mergeStreams, type Source } from '../../../../node/httpapi/merge-streams.ts';
 import { wholeLines } from '../../../../node/httpapi/logs/whole-lines.ts';
 

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 
 import { limits } from '../../../../common/pure/limits.ts';
 import { clusterEvents } from '../../../../manager/controlapi/events/cluster-events.ts';
-import type { JsonObject } from '../../../../common/pure/json.ts';
+import type { JsonObject } from '../../../../common/pure/text/json.ts';
 import { ApiRig } from '../../../lib/api/api-rig.ts';
 
 let rig: ApiRig;

@@ -3,7 +3,7 @@ import { beforeEach, expect, test } from 'vitest';
 
 import { readServiceSpec } from '../../../../node/httpapi/shapes/service-spec-reader.ts';
 import { specDifference } from '../../../../node/httpapi/shapes/spec-difference.ts';
-import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { LogFrames } from '../../../../common/pure/logs/log-frames.ts';
-import { taskLabels } from '../../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../../common/pure/docker/task-labels.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
 import { recordAccess } from '../../../../node/httpapi/containers/access-record.ts';
 import { withErrorInBand } from '../../../../node/httpapi/containers/output.ts';

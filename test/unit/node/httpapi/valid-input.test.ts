@@ -1,7 +1,7 @@
 // Shows that input which Docker takes, or which an editor saved, reaches the store and comes back unchanged.
 import { expect, test } from 'vitest';
 
-import { jsonInteger, nextCount } from '../../../../common/pure/wide-integer.ts';
+import { jsonInteger, nextCount } from '../../../../common/pure/text/wide-integer.ts';
 import { ApiRig } from '../../../lib/api/api-rig.ts';
 
 const service = (task: string, container = ''): string =>

@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
-import { formatUnlockKey } from '../../../../common/pure/unlock-key.ts';
+import { formatUnlockKey } from '../../../../common/pure/cluster/unlock-key.ts';
 import { IdentityFile } from '../../../../node/identity/identity.ts';
 import type { Identity } from '../../../../node/roles/identity.ts';
 import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { machineError } from '../../../../common/pure/machine-verdict.ts';
+import { machineError } from '../../../../common/pure/cluster/machine-verdict.ts';
 import { isOnCard, readMarks, recognizeMachine } from '../../../../node/identity/machine.ts';
 import { MachineClaim } from '../../../../node/roles/machine-claim.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { adjustForApiVersion } from '../../../../proto/http/api-gates.ts';
-import type { JsonValue } from '../../../../common/pure/json.ts';
+import type { JsonValue } from '../../../../common/pure/text/json.ts';
 import {
   refuseUnsupportedCluster,
   refuseUnsupportedService,

@@ -1,6 +1,6 @@
 // Tests when a task's status carries the output of its health check.
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { healthNote } from '../../../../common/pure/health-note.ts';
+import { healthNote } from '../../../../common/pure/docker/health-note.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { newAssignment } from '../../../../proto/gen/dispatcher.ts';
 import { TaskState, type TaskStatus } from '../../../../proto/gen/objects.ts';

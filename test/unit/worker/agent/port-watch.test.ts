@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 
-import { parseListeners } from '../../../../common/pure/listeners.ts';
+import { parseListeners } from '../../../../common/pure/net/listeners.ts';
 import { newAssignment, newEndpoint, newEndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { newPortConfig } from '../../../../proto/gen/specs.ts';
 import { PortWatch } from '../../../../worker/agent/port-watch.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
 import { progressFilter } from '../../../../worker/agent/progress-filter.ts';
 
 test.each([

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { interruptedCode } from '../../../../common/pure/restart-rules.ts';
+import { interruptedCode } from '../../../../common/pure/docker/restart-rules.ts';
 import { newAssignment } from '../../../../proto/gen/dispatcher.ts';
 import { newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { StartOrder } from '../../../../worker/agent/start-order.ts';

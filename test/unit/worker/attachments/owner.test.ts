@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { taskLabels } from '../../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../../common/pure/docker/task-labels.ts';
 import { ownerOf } from '../../../../worker/attachments/owner.ts';
 
 test('an ended task does not own the attachment that has its former address', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { parseCidr } from '../../../../common/pure/ipv4.ts';
+import { parseCidr } from '../../../../common/pure/net/ipv4.ts';
 import { resetMark } from '../../../../worker/dataplane/kernel/nft-table.ts';
 import { resetConnections } from '../../../../worker/network/connection-reset.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 
-import { tunnelDevice } from '../../../../common/pure/data-plane.ts';
+import { tunnelDevice } from '../../../../common/pure/net/data-plane.ts';
 import { newNetworkUpdate } from '../../../../proto/gen/dispatcher.ts';
 import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
 import { makeWorld, signal } from '../../../lib/worker/executor-world.ts';

@@ -1,7 +1,7 @@
 /** Shows which paths carry traffic, over a network in memory that drops packets by size. */
 import { afterEach, expect, test } from 'vitest';
 
-import { mtuOption } from '../../../../common/pure/network-kinds.ts';
+import { mtuOption } from '../../../../common/pure/net/network-kinds.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { MeshStage } from '../../../../proto/gen/objects.ts';

@@ -1,7 +1,7 @@
 // Shows that frames between the daemon and the proxy are decoded however the stream is chunked.
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { concatBytes } from '../../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../../common/pure/text/bytes.ts';
 import { encodeFrame, FrameReader } from '../../../../worker/proxy/frames.ts';
 import { maxProxyFrameBytes } from '../../../../worker/proxy/frames.ts';
 

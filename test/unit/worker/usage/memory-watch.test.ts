@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 
 import { readContainer } from '../../../../common/platform/engine/decode.ts';
-import { taskLabels } from '../../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../../common/pure/docker/task-labels.ts';
 import { containerView } from '../../../../worker/executor/docker/container-view.ts';
 import { withMemoryCause } from '../../../../worker/executor/docker/memory-exit.ts';
 import { MemoryWatch } from '../../../../worker/usage/memory-watch.ts';

@@ -4,7 +4,7 @@ import { usageReportMs } from '../../../../manager/agents/usage/service-poll.ts'
 import { readContainerStats } from '../../../../common/platform/engine/stats.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import { taskLabels } from '../../../../common/pure/task-labels.ts';
+import { taskLabels } from '../../../../common/pure/docker/task-labels.ts';
 import { UsageSampler } from '../../../../worker/usage/usage-sampler.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { EngineProcess } from '../../../../common/platform/engine/engine-process.ts';
 import type { Clock } from '../../../../common/ports/clock.ts';
-import { parseResolvConf } from '../../../../common/pure/resolv-conf.ts';
+import { parseResolvConf } from '../../../../common/pure/net/resolv-conf.ts';
 
 /** How long the content of resolv.conf is cached. */
 const rereadMs = 1_000;

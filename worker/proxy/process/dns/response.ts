@@ -1,6 +1,6 @@
 // Responses are written here and not by dns-packet, which does not compress names: with compression 512 bytes hold about 29 addresses, whatever
 // the length of the name. The question is copied byte for byte, so that clients that randomise its case recognise it.
-import { parseIpv4 } from '../../../../common/pure/ipv4.ts';
+import { parseIpv4 } from '../../../../common/pure/net/ipv4.ts';
 import { headerBytes, type Query, maxDnsMessageBytes } from './query.ts';
 
 /** DNS response codes (RFC 1035, section 4.1.1; `badVersion` is from RFC 6891). */

@@ -7,8 +7,8 @@ import type {
 import { runProgram } from '../../../../common/platform/programs.ts';
 import type { EngineApi, VolumeUser } from '../../../../common/ports/engine-api.ts';
 import { refused, ShoalError } from '../../../../common/pure/errors.ts';
-import { shellQuote } from '../../../../common/pure/shell-quote.ts';
-import { isKeptName, taskLabels } from '../../../../common/pure/task-labels.ts';
+import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
+import { isKeptName, taskLabels } from '../../../../common/pure/docker/task-labels.ts';
 import { unlessCode } from '../../../../common/run/failures.ts';
 import { mayLeaveVolumes } from '../../../task/image-volumes.ts';
 import { isTaskOf, mounts } from '../../users.ts';

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { member, textMapOf, textOf } from '../../../../common/platform/engine/parse.ts';
 import { hostFiles } from '../../../../common/platform/host-files.ts';
 import type { StringMap } from '../../../../common/ports/engine-api.ts';
-import { tryParseJson } from '../../../../common/pure/json.ts';
+import { tryParseJson } from '../../../../common/pure/text/json.ts';
 import { replaceFile } from '../../../../common/run/replace-file.ts';
 import { unless } from '../file-errors.ts';
 

@@ -3,7 +3,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { member, textOf } from '../../../../common/platform/engine/parse.ts';
 import { hostFiles } from '../../../../common/platform/host-files.ts';
-import { tryParseJson } from '../../../../common/pure/json.ts';
+import { tryParseJson } from '../../../../common/pure/text/json.ts';
 import { replaceFile } from '../../../../common/run/replace-file.ts';
 import { hold, pathIn } from './beneath.ts';
 import { settle } from './settle.ts';

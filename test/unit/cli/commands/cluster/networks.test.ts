@@ -6,7 +6,7 @@ import {
   openingCommands,
   readFirewall,
 } from '../../../../../cli/commands/cluster/firewall.ts';
-import { formatIpv4, parseCidr, parseIpv4 } from '../../../../../common/pure/ipv4.ts';
+import { formatIpv4, parseCidr, parseIpv4 } from '../../../../../common/pure/net/ipv4.ts';
 
 test.each([
   [

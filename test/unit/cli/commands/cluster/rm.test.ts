@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 
 import { runClusterRm } from '../../../../../cli/commands/cluster/rm.ts';
-import { apiLabel } from '../../../../../common/pure/labels.ts';
+import { apiLabel } from '../../../../../common/pure/labels/labels.ts';
 import { RollRig } from '../../../../lib/cli/roll-rig.ts';
 
 const rule = (peer) => `allow from 10.0.0.${peer} to any port 2377:2378 proto tcp`;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 
 import { parseEnvFile as parseText } from '../../../../../cli/commands/service/spec/env-file.ts';
-import { decodeText } from '../../../../../common/pure/text.ts';
+import { decodeText } from '../../../../../common/pure/text/text.ts';
 
 const parseEnvFile = (path: string, bytes: Uint8Array) => parseText(path, decodeText(bytes));
 

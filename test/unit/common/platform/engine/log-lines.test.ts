@@ -1,9 +1,9 @@
 // Parses an engine's log streams into lines, with the input split into chunks in every way.
 import { describe, expect, test } from 'vitest';
 import { containerLogLines } from '../../../../../common/platform/engine/log-lines.ts';
-import { concatBytes } from '../../../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../../../common/pure/text/bytes.ts';
 import { limits } from '../../../../../common/pure/limits.ts';
-import { decodeUtf8 } from '../../../../../common/pure/utf8.ts';
+import { decodeUtf8 } from '../../../../../common/pure/text/utf8.ts';
 
 const time = '2026-01-01T00:00:01.500000000Z';
 

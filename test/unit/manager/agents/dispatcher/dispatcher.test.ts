@@ -1,7 +1,7 @@
 // Calls the dispatcher as agents do, with encoded messages on virtual time, and checks what it
 // sends them and writes to the store.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { floorLevel } from '../../../../../common/pure/feature-levels.ts';
+import { floorLevel } from '../../../../../common/pure/cluster/feature-levels.ts';
 import { asId } from '../../../../../common/pure/ids.ts';
 import { limits } from '../../../../../common/pure/limits.ts';
 import { createOp, deleteOp } from '../../../../../manager/store/ops.ts';

@@ -1,6 +1,6 @@
 // Several machines with the identity of node `one` call a dispatcher.
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { machineRefusalOf } from '../../../../../common/pure/machine-verdict.ts';
+import { machineRefusalOf } from '../../../../../common/pure/cluster/machine-verdict.ts';
 import { keepMachineChange } from '../../../../../manager/controlapi/nodes/keep-machine.ts';
 import { machineFindings } from '../../../../../manager/reports/problems/machines.ts';
 import { createOp } from '../../../../../manager/store/ops.ts';

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 
 import { systemCalendar } from '../../../../../common/platform/calendar.ts';
-import { concatBytes } from '../../../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../../../common/pure/text/bytes.ts';
 import { newId } from '../../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { separateFromOriginal } from '../../../../../manager/backups/cluster-restore/rehearsal.ts';

@@ -2,7 +2,7 @@
 // be restored on a new manager.
 import { expect, test } from 'vitest';
 
-import { concatBytes } from '../../../../../common/pure/bytes.ts';
+import { concatBytes } from '../../../../../common/pure/text/bytes.ts';
 import { newId } from '../../../../../common/pure/ids.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import {

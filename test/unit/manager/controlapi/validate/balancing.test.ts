@@ -1,7 +1,7 @@
 // Shows what the `shoal.lb.*` labels mean and which of them are refused.
 import { expect, test } from 'vitest';
 import { checkLabels } from '../../../../../manager/controlapi/validate/labels.ts';
-import { balancingOf } from '../../../../../manager/specs/balancing-labels.ts';
+import { balancingOf } from '../../../../../manager/specs/ports/balancing-labels.ts';
 import { newServiceSpec } from '../../../../../proto/gen/specs.ts';
 
 const spec = (labels) =>

@@ -1,7 +1,10 @@
 // Shows which values of `shoal.drain` and `shoal.rebalance` are refused.
 import { expect, test } from 'vitest';
 import { checkLabels } from '../../../../../manager/controlapi/validate/labels.ts';
-import { asksToRebalance, asksToStopFirst } from '../../../../../manager/specs/move-labels.ts';
+import {
+  asksToRebalance,
+  asksToStopFirst,
+} from '../../../../../manager/specs/services/move-labels.ts';
 import { newServiceSpec } from '../../../../../proto/gen/specs.ts';
 
 const spec = (labels) => newServiceSpec({ labels: new Map(Object.entries(labels)) });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
-import { Capability } from '../../../../../common/pure/capabilities.ts';
-import { keepVolumesLabel } from '../../../../../common/pure/labels.ts';
+import { Capability } from '../../../../../common/pure/cluster/capabilities.ts';
+import { keepVolumesLabel } from '../../../../../common/pure/labels/labels.ts';
 import { removeNodeChange } from '../../../../../manager/controlapi/nodes/node.ts';
 import { tiedReplicaRisks } from '../../../../../manager/reports/risks/tied-replicas.ts';
 import { CopyState, newCopyRecord, NodeState } from '../../../../../proto/gen/objects.ts';

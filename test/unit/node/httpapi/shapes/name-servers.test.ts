@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { readContainerSpec } from '../../../../../node/httpapi/shapes/container-spec-reader.ts';
 import { writeContainerSpec } from '../../../../../node/httpapi/shapes/container-spec-writer.ts';
 import { newContainerSpec, newDnsConfig } from '../../../../../proto/gen/specs.ts';
-import { JsonFields } from '../../../../../common/pure/json-fields.ts';
+import { JsonFields } from '../../../../../common/pure/text/json-fields.ts';
 
 const good = ['192.0.2.53', '2001:db8::53', 'fe80::1%eth0'];
 const bad = [

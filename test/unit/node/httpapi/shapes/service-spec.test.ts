@@ -24,8 +24,8 @@ import {
   MountType,
   type ServiceSpec,
 } from '../../../../../proto/gen/specs.ts';
-import { JsonFields } from '../../../../../common/pure/json-fields.ts';
-import { type JsonValue, parseUntrustedJson } from '../../../../../common/pure/json.ts';
+import { JsonFields } from '../../../../../common/pure/text/json-fields.ts';
+import { type JsonValue, parseUntrustedJson } from '../../../../../common/pure/text/json.ts';
 import { writeWithDefaults } from '../../../../../node/httpapi/shapes/service-defaults.ts';
 import { readServiceSpec } from '../../../../../node/httpapi/shapes/service-spec-reader.ts';
 import { writeServiceSpec } from '../../../../../node/httpapi/shapes/service-spec-writer.ts';

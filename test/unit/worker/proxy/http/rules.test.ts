@@ -5,7 +5,7 @@ import {
   newRouteGuards,
   newRouteRules,
 } from '../../../../../proto/gen/specs.ts';
-import { parseRedirects } from '../../../../../manager/specs/redirect-labels.ts';
+import { parseRedirects } from '../../../../../manager/specs/routes/redirect-labels.ts';
 import { head, never, route, Stage, statuses } from './stage.ts';
 
 const headers = (all) => Object.entries(all).map(([name, value]) => newHeaderRule({ name, value }));

@@ -3,7 +3,7 @@ import { hash, timingSafeEqual } from 'node:crypto';
 import { parentPort } from 'node:worker_threads';
 import md5Package from 'apache-md5';
 import { hashSync } from 'bcryptjs';
-import { passwordFormat } from '../../../../../common/pure/password-format.ts';
+import { passwordFormat } from '../../../../../common/pure/routes/password-format.ts';
 
 const bcryptSaltChars = 29;
 /** The package's types declare a default export, but the CommonJS module is the function itself. */
