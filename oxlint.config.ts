@@ -45,7 +45,7 @@ const bannedInShell = [
 const bannedInBoth = [
   ...ban(
     ['Temporal'],
-    "Homebrew's Node.js and Safari lack it: use common/pure/rfc3339 or the Calendar port.",
+    "Homebrew's Node.js and Safari lack it: use common/pure/time/rfc3339 or the Calendar port.",
   ),
   ...ban(['Intl'], 'Compare and format text directly; the result must not depend on a locale.'),
   ...ban(
@@ -58,7 +58,7 @@ const bannedInBoth = [
   ),
   ...ban(['eval'], 'Do not evaluate strings as code.'),
   ...ban(['process'], 'Configuration is parsed once and passed to constructors.'),
-  ...ban(['Buffer'], 'Use Uint8Array and common/pure/bytes.'),
+  ...ban(['Buffer'], 'Use Uint8Array and common/pure/text/bytes.'),
   ...ban(['fetch'], 'Do I/O through a port.'),
   ...ban(['crypto'], 'Secrets come from the Entropy port, hashes from node:crypto.'),
   ...ban(['console'], 'Log through the Log port, or return the message.'),

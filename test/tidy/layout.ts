@@ -77,10 +77,7 @@ const dataRules = ['volumes', 'standby', 'backups', 'logs'].map((name) => `manag
 const rules = ['manager/store', ...specs, ...dataRules];
 const model = [...rules, 'manager/operations', 'manager/lifecycle', 'manager/traffic'];
 /** The pure code of a feature's subfolder, which may ask the deciders. */
-const subjectRules = [
-  /*OLD*/ 'manager/releases',
-  /*END*/ ...['stacks', 'images', 'backups'].map((name) => `manager/${name}/*/rules`),
-];
+const subjectRules = [...['stacks', 'images', 'backups'].map((name) => `manager/${name}/*/rules`)];
 const reports = [
   'manager/reports/explain',
   'manager/reports/timeline',
@@ -99,9 +96,6 @@ const managerPure = [
 ];
 /** The use cases and the leader's jobs of each feature. They build on `controlapi` and on each other. */
 const features = [
-  /*OLD*/ 'manager/trees',
-  'manager/backup',
-  'manager/releases/driver', /*END*/
   'manager/access',
   'manager/backups',
   'manager/images',
@@ -122,7 +116,7 @@ const managerRow = [
   'manager/agents/dispatcher',
   'manager/membership',
   'manager/ca',
-  /*OLD*/ 'manager/agents/logbroker', /*END*/
+
   'manager/logs/broker',
   'manager/agents/calls',
   'manager/reports/events',
@@ -267,10 +261,8 @@ function manager(): Folder[] {
     ...pureManager(),
     ...row(managerRow, [...shared, 'manager/raft', ...managerPure]),
     folder('shell', 'manager/leader', belowLeader),
-    ...belowApi.map((path) =>
-      folder('shell', path, [...belowLeader, 'manager/leader' /*OLD*/, ...api /*END*/]),
-    ),
-    folder('shell', 'manager/controlapi', [...belowFeatures /*OLD*/, ...features /*END*/]),
+    ...belowApi.map((path) => folder('shell', path, [...belowLeader, 'manager/leader'])),
+    folder('shell', 'manager/controlapi', [...belowFeatures]),
     ...layer('shell', features, belowFeatures),
     ...aboveFeatures.map((path) =>
       folder('shell', path, [...belowFeatures, 'manager/raft', ...features]),
