@@ -29,7 +29,7 @@ export const lists = {
     'e2e/{small-disks,team,userns-remap}.long',
     'integration/common/platform/engine/client.long',
     'integration/httpapi/docker-{client,engine.long}',
-    'integration/worker/{build-cache,network/data-plane,volumes/backup/pauses}.long',
+    'integration/worker/{build-cache,network/data-plane,backups/pauses}.long',
     'integration/worker/executor/{docker-executor.long,layer-export,uploaded-images}',
   ],
   'current-nats': ['integration/manager/reports/events/publisher'],

@@ -230,7 +230,7 @@ describe('proposing', () => {
   it('what no member could apply is refused before it is in the log', async () => {
     await using rig = new ProposerRig();
     const noId = rig.submit({ id: '' });
-    const tooNew = rig.submit({ reads: [readBucket('volumes', 0)] });
+    const tooNew = rig.submit({ reads: [readBucket('unheardOf', 0)] });
     const memory = newStackMemory({ names: ['db'] });
     const aboveLevel = rig.submit({
       ops: [createOp({ kind: 'stack', value: newStack({ id: 's', memory }) })],
