@@ -44,6 +44,7 @@ import type { RouteCertificates } from './https/route-certificates.ts';
 import type { LogBroker } from './logs/broker/log-broker.ts';
 import { keptQuery, logRequest, withKept } from './logs/log-target.ts';
 import type { ProposerPort } from './proposer/port.ts';
+import { clusterNowMs } from './store/cluster-time.ts';
 import type { StoreView } from './store/view.ts';
 import type { LocationGuard } from './backups/repository/location-guard.ts';
 import { awaitDemotion, type StoreChanges } from './controlapi/nodes/await-demotion.ts';
@@ -438,13 +439,13 @@ export class ControlApi implements ClusterApi {
 
   promoteService(context: RequestContext, ref: string): Promise<string> {
     return submitChange(this.#parts, context, (view) =>
-      promoteChange(findService(view, ref), Math.max(view.clusterMs, this.#parts.wallMs())),
+      promoteChange(findService(view, ref), clusterNowMs(view, this.#parts.wallMs())),
     );
   }
 
   explainService(context: RequestContext, ref: string): Promise<ServiceExplanation> {
     return this.#read(context, (view) =>
-      explainService(view, findService(view, ref), Math.max(view.clusterMs, this.#parts.wallMs())),
+      explainService(view, findService(view, ref), clusterNowMs(view, this.#parts.wallMs())),
     );
   }
 

@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { SetId } from '../../common/pure/ids.ts';
 import type { Claim, Op, Read, TimeStep } from '../../proto/gen/changeset.ts';
 import type { ProposerPort } from '../proposer/port.ts';
+import { clusterNowMs } from '../store/cluster-time.ts';
 import type { StoreView } from '../store/view.ts';
 
 const retryMs = 1000;
@@ -32,9 +33,8 @@ export class LeaderWriter {
     this.#name = name;
   }
 
-  /** The cluster's time. The stored one advances only with change sets. */
   get nowMs(): number {
-    return Math.max(this.#parts.proposer.view.clusterMs, Math.floor(this.#parts.clock.wallMs()));
+    return clusterNowMs(this.#parts.proposer.view, this.#parts.clock.wallMs());
   }
 
   /** Submits a change set once. It is dropped if the term has ended. */

@@ -6,6 +6,14 @@ export interface LocalTime {
   readonly wallMs: number;
 }
 
+/**
+ * The current cluster time in whole milliseconds, for code that has no `ClusterTime`. The stored
+ * time advances only with change sets, so the wall clock counts whenever it is ahead.
+ */
+export function clusterNowMs(stored: { readonly clusterMs: number }, wallMs: number): number {
+  return Math.max(stored.clusterMs, Math.floor(wallMs));
+}
+
 /** Minimum rate of cluster time, relative to real time, while it is ahead of the wall clock. */
 const paceMin = 0.9;
 

@@ -19,6 +19,7 @@ import {
   type WatchTrafficRequest,
 } from '../../../proto/gen/traffic.ts';
 import { trafficClient, type TrafficServer } from '../../../proto/rpc/traffic.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { StoreView } from '../../store/view.ts';
 import { asFirst, clampReport } from '../../traffic/clamp.ts';
 import { FailingRoutes, type FailingRoute } from '../../traffic/failing-routes.ts';
@@ -79,7 +80,7 @@ export class TrafficExchange implements TrafficServer {
   failingRoutes(): FailingRoute[] {
     const { clock } = this.#parts;
     const [view, nowMs] = [this.#parts.view(), clock.nowMs()];
-    return this.#failing.list(view, nowMs, Math.max(view.clusterMs, clock.wallMs()));
+    return this.#failing.list(view, nowMs, clusterNowMs(view, clock.wallMs()));
   }
 
   refusedClients(): LastingRefusal[] {

@@ -11,6 +11,7 @@ import { awaitsLoad } from '../rules/dumps.ts';
 import { unrestored } from '../rules/unrestored.ts';
 import { contentsInUse, holdersOfContent } from '../cluster/rules/contents.ts';
 import { restoreProgress, volumeVerdict } from './rules/restore-progress.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import {
   clusterRestore,
   isRestoring,
@@ -78,7 +79,7 @@ export class ClusterRestoreControl implements ClusterRestoreApi {
   }
 
   get #nowMs(): number {
-    return Math.max(this.#parts.proposer.view.clusterMs, Math.floor(this.#parts.wallMs()));
+    return clusterNowMs(this.#parts.proposer.view, this.#parts.wallMs());
   }
 }
 

@@ -14,6 +14,7 @@ import { failOperation, putHome } from '../../volumes/rules/changes.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { formatRetention } from '../rules/retention.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import { putRestore } from '../../store/cluster-restore.ts';
 import { homeOf, putOp } from '../../store/ops.ts';
 import { compareText } from '../../store/order.ts';
@@ -49,7 +50,7 @@ export function beginRestore(
   order: RestoreOrder,
   self: Self,
 ): readonly (readonly Op[])[] {
-  const nowMs = Math.max(view.clusterMs, Math.floor(self.wallMs));
+  const nowMs = clusterNowMs(view, self.wallMs);
   const { location, masterPassword, environment } = order.storage;
   const spec = { ...requireStorage(view), location, masterPassword, environment };
   // The takeover has changed the rows of pairs.

@@ -3,6 +3,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import { newKeepPolicy, type KeepPolicy } from '../../../proto/gen/backups.ts';
 import { clusterTarget, storedBackups, type Taken } from '../rules/backups.ts';
 import type { NodeJobParts, NodeJobs } from './node-jobs.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 
 /** Housekeeping that has not run for this long is a problem. */
 const patienceMs = 172_800_000;
@@ -55,7 +56,7 @@ function putOff(
   error: ShoalError,
 ): HousekeepingOutcome {
   const reason = error.message.slice(0, limits.taskTextLength).toWellFormed();
-  const nowMs = Math.max(view.clusterMs, Math.floor(clock.wallMs()));
+  const nowMs = clusterNowMs(view, clock.wallMs());
   const sinceMs = storedBackups(view, target)?.state.skippedHousekeeping?.sinceMs || nowMs;
   const skippedHousekeeping = { reason, sinceMs };
   if (nowMs - sinceMs < patienceMs) return { skippedHousekeeping };

@@ -27,6 +27,7 @@ import { successAtLocation } from '../rules/backup-coverage.ts';
 import { clusterTarget, storedBackups } from '../rules/backups.ts';
 import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -93,7 +94,7 @@ export class RepositoryChecks {
   }
 
   get nowMs(): number {
-    return Math.max(this.#view.clusterMs, Math.floor(this.#parts.clock.wallMs()));
+    return clusterNowMs(this.#view, this.#parts.clock.wallMs());
   }
 
   /** The jobs on the repository that has a snapshot of each backup, or on another of the cluster's. */

@@ -11,6 +11,7 @@ import { nodeName } from '../../volumes/rules/copies.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { missingBackupNote } from '../rules/lost-backup.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { newestWarning, shrinkWarning } from '../volumes/shrunk-snapshot.ts';
@@ -65,7 +66,7 @@ export class RestoreStarter {
     if (!request.DryRun) {
       await submitChange(this.#parts, context, (view) => {
         const plan = planRestore(view, { ...target, to: node.id });
-        const startedAtMs = Math.max(view.clusterMs, Math.floor(wallMs()));
+        const startedAtMs = clusterNowMs(view, wallMs());
         const missedRuns = runsAfter(view, name, snapshot.timeMs);
         const { timeMs: atMs, sizeBytes } = snapshot;
         const restored = newBackupSuccess({ snapshot: snapshot.id, atMs, sizeBytes });

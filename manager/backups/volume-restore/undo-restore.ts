@@ -11,6 +11,7 @@ import { submitChange } from '../../proposer/submit.ts';
 import { checkAnswered, checkUnchanged } from '../../volumes/api/checks.ts';
 import { checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
 import { surveyVolume, type VolumeParts } from '../../volumes/api/survey.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { StoreView } from '../../store/view.ts';
 import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
@@ -90,5 +91,5 @@ function notAtHome(
 }
 
 function nowMs({ proposer, wallMs }: VolumeParts): number {
-  return Math.max(proposer.view.clusterMs, Math.floor(wallMs()));
+  return clusterNowMs(proposer.view, wallMs());
 }

@@ -32,6 +32,7 @@ import { formatRetention } from '../rules/retention.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { isStateBehind } from '../cluster/rules/stored-state.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { backupRepositoryId } from '../../store/tables/backup-repositories.ts';
@@ -263,7 +264,7 @@ export class BackupControl implements VolumeBackupApi {
   }
 
   get #nowMs(): number {
-    return Math.max(this.#view.clusterMs, Math.floor(this.#parts.wallMs()));
+    return clusterNowMs(this.#view, this.#parts.wallMs());
   }
 
   get #ownNodeId(): string {

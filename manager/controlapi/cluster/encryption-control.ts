@@ -8,6 +8,7 @@ import { isTest, meshWrite, participants, turn } from '../../mesh/stages.ts';
 import { encryptionStatus } from '../../mesh/status.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { meshOf } from '../../specs/nodes/mesh.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { StoreView } from '../../store/view.ts';
 import { requireCluster } from './cluster.ts';
 
@@ -42,7 +43,7 @@ export class EncryptionControl implements EncryptionApi {
   }
 
   #nowMs(): number {
-    return Math.max(this.#parts.proposer.view.clusterMs, this.#parts.wallMs());
+    return clusterNowMs(this.#parts.proposer.view, this.#parts.wallMs());
   }
 }
 

@@ -6,6 +6,7 @@ import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../proto
 import { putPlan, readRebalance } from '../../orchestrator/rebalance/rebalance-ops.ts';
 import { PinnedView } from '../../volumes/placement/pinned-view.ts';
 import { planRebalance } from '../../volumes/placement/rebalance-plan.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { drainedTasks, moveViews, rebalanceReport } from './move-views.ts';
@@ -68,8 +69,7 @@ export function* rebalanceChange(
 ): Steps<Change<RebalanceReport>> {
   const view = new PinnedView(live);
   const named = [...new Set(refs.map((ref) => findService(view, ref)))];
-  // The store's time stands still while nothing changes.
-  const clusterMs = Math.max(view.clusterMs, wallMs);
+  const clusterMs = clusterNowMs(view, wallMs);
   const plan = yield* planRebalance(view, clusterMs, named.length === 0 ? undefined : named);
   return {
     reason: 'rebalance',

@@ -1,6 +1,7 @@
 import { limits } from '../../../common/pure/limits.ts';
 import { JobTrigger, Table, type ServiceJob } from '../../../proto/gen/objects.ts';
 import { cronOf, isScheduled, type Overlap } from '../../specs/services/cron-labels.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import { noDecision, type DecideTime, type Decider, type Decision } from '../../store/decider.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { isActiveRun } from '../../store/job.ts';
@@ -56,7 +57,7 @@ export class CronDecider implements Decider {
     if (service?.job === undefined || cron === undefined || isRehearsal(view)) return noDecision;
     const { job } = service;
     // A new leader's cluster time lags behind until a change set is applied.
-    const timeMs = Math.max(now.clusterMs, now.wallMs ?? 0);
+    const timeMs = clusterNowMs(now, now.wallMs ?? 0);
     const lateMs = timeMs - job.nextRunAtMs;
     if (lateMs < 0) {
       const nextRunAtMs = this.#earlierRunMs(cron, job, timeMs);

@@ -12,6 +12,7 @@ import type { ServiceCondition } from '../../../proto/http/conditions.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { serviceCondition } from '../../stacks/release/rules/current-condition.ts';
 import { findService } from '../../controlapi/services/service.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { pathWarning } from '../../specs/nodes/path-warning.ts';
 import { problemsFor } from '../../access/stack-tokens/scoped-reports.ts';
@@ -80,7 +81,7 @@ export class ProblemControl implements ProblemApi {
       // The service may have changed since the first step, and must match its tasks.
       const { view } = proposer;
       const service = view.service(id);
-      return service ? [serviceCondition(view, service, Math.max(view.clusterMs, wallMs()))] : [];
+      return service ? [serviceCondition(view, service, clusterNowMs(view, wallMs()))] : [];
     };
     if (ref !== undefined) {
       const service = findService(own, ref);
@@ -107,7 +108,7 @@ export class ProblemControl implements ProblemApi {
     const rootPem = view.cluster()?.lifecycle.trustRootPem;
     return {
       view,
-      nowMs: Math.max(view.clusterMs, this.#parts.wallMs()),
+      nowMs: clusterNowMs(view, this.#parts.wallMs()),
       hasLeader,
       consensus: this.#parts.consensusFacts?.(),
       isReachable: (node) => node.id === leaderId || this.#parts.isReachable(node),

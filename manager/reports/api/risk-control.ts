@@ -12,6 +12,7 @@ import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Risk } from '../../../proto/http/risks.ts';
 import type { RiskFinding } from '../risks/finding.ts';
 import { findRisks, riskView } from '../risks/risk-list.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import { createOp, deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import { readAcceptance } from '../../volumes/rules/acceptances.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -79,7 +80,7 @@ export class RiskControl implements RiskApi {
   }
 
   #find(signal: AbortSignal): Promise<ReadonlyMap<string, RiskFinding>> {
-    const nowMs = Math.max(this.#view.clusterMs, this.#parts.wallMs());
+    const nowMs = clusterNowMs(this.#view, this.#parts.wallMs());
     return this.#slicer.run(findRisks(this.#view, nowMs), signal);
   }
 

@@ -25,6 +25,7 @@ import {
   pendingSeed,
   seedRefusal,
 } from '../../volumes/rules/file-trees.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { StoreView } from '../../store/view.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { endSeedChange, seedChange, uploadChange, wantChange } from './tree-changes.ts';
@@ -193,7 +194,7 @@ export class TreeControl implements TreeApi, SeedsServer {
   }
 
   get #nowMs(): number {
-    return Math.max(this.#parts.proposer.view.clusterMs, Math.floor(this.#parts.wallMs()));
+    return clusterNowMs(this.#parts.proposer.view, this.#parts.wallMs());
   }
 }
 

@@ -18,6 +18,7 @@ import {
   pendingSeed,
 } from '../../volumes/rules/file-trees.ts';
 import { watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { TreeRow } from '../../store/tables/file-trees.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -203,7 +204,7 @@ export class TreeKeeper implements TreeCopies {
       await this.submit(context, (view) => holderChange(view, { hash, nodeId, isHeld }));
       failure = error ?? failure;
     }
-    const nowMs = Math.max(proposer.view.clusterMs, Math.floor(clock.wallMs()));
+    const nowMs = clusterNowMs(proposer.view, clock.wallMs());
     if (isLeader()) await this.submit(context, (view) => expiryChange(view, nowMs));
     return failure;
   }

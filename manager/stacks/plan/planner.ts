@@ -10,6 +10,7 @@ import type { RouteCertificates } from '../../https/route-certificates.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { activeRelease, checkStackName } from '../rules/stack.ts';
 import type { OutageSources } from '../release/rules/outage.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { PendingView } from '../../store/pending-view.ts';
 import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
 import { yieldChange, yieldingRelease } from '../../images/updates/give-way.ts';
@@ -85,7 +86,7 @@ export class Planner {
   }
 
   nowMs(): number {
-    return Math.max(this.#parts.proposer.view.clusterMs, this.#parts.wallMs());
+    return clusterNowMs(this.#parts.proposer.view, this.#parts.wallMs());
   }
 
   /** Checks that the stack can have releases, and gathers what a request needs to store one. */

@@ -15,6 +15,7 @@ import type { HomeChange } from '../../../proto/http/volumes.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import { createOp } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -46,7 +47,7 @@ export async function adoptImage(
   request: VolumeRequest,
 ): Promise<Omit<HomeChange, 'Tied'>> {
   const [{ view }, { name }] = [parts.proposer, request];
-  const nowMs = Math.max(view.clusterMs, Math.floor(parts.wallMs()));
+  const nowMs = clusterNowMs(view, parts.wallMs());
   const { nodeId: NodeID, nodeName: Node, standby } = pairedHome(view, request, nowMs);
   const [volume] = volumeViews(view, new Map(), [name], true);
   if (volume === undefined) throw refused(`node ${Node} has no copy of volume ${name}`);

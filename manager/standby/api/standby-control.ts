@@ -4,6 +4,7 @@ import { standbyLabel } from '../../../common/pure/labels/labels.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { StandbyApi, StandbyOrder } from '../../../proto/ports/standby-api.ts';
 import { submitAnyway, submitChange, type Change } from '../../proposer/submit.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
@@ -42,7 +43,7 @@ export class StandbyControl implements StandbyApi {
     const id = order.isDryRun ? '' : newServiceId();
     const compute = (view: StoreView): Change<StandbyChange> => {
       const rows = names.map((name) => findVolume(view, name, verb));
-      const startedAtMs = Math.max(view.clusterMs, Math.floor(wallMs()));
+      const startedAtMs = clusterNowMs(view, wallMs());
       return changes[verb](view, { ...order, rows, start: { id, startedAtMs } });
     };
     await proposer.barrier(signal);

@@ -19,6 +19,7 @@ import {
 import type { StandbysServer } from '../../../proto/rpc/standby.ts';
 import { hasQuorum, type Subscribe } from '../../leader/jobs.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
@@ -98,7 +99,7 @@ export class PairServer implements StandbysServer {
     try {
       await submitAnyway(this.#parts, context, (view) => {
         this.#requireMember(nodeId);
-        const nowMs = Math.max(view.clusterMs, Math.floor(this.#parts.clock.wallMs()));
+        const nowMs = clusterNowMs(view, this.#parts.clock.wallMs());
         const draft = changePairs(view, nodeId, request, nowMs);
         if ('refusal' in draft) throw new ShoalError('outOfSequence', draft.refusal);
         const row = volumeRow(view, request.pairs[0]?.name ?? '');

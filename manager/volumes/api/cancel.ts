@@ -2,6 +2,7 @@ import { refused } from '../../../common/pure/errors.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
@@ -38,7 +39,7 @@ export function cancelChange(
     );
   }
   const failure = { code: 'cancelled', error: 'it was cancelled' } as const;
-  const nowMs = Math.max(view.clusterMs, Math.floor(wallMs));
+  const nowMs = clusterNowMs(view, wallMs);
   return {
     reason: reasonWith(`volume ${kind} cancelled`, volumes.map(({ id }) => id).join(', ')),
     reads: volumes.flatMap(({ id }) => readVolume(view, id)),

@@ -18,6 +18,7 @@ import { describeVolume, isHostPath } from '../rules/policy.ts';
 import { getsShippedFiles, holdsOnlyShipped } from '../rules/shipped-copies.ts';
 import { slotsBoundTo, volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
@@ -69,7 +70,7 @@ export async function changeHome(
   };
   if (!request.dryRun)
     await submitChange(parts, context, (view) =>
-      homeChange(view, target, { from, wallMs: Math.floor(parts.wallMs()) }),
+      homeChange(view, target, { from, wallMs: parts.wallMs() }),
     );
   return change;
 }
@@ -170,7 +171,7 @@ function homeChange(
     throw changedMeanwhile(name);
   const hadData = isStale && holdsData(copyOn(node, name));
   const verb = from === undefined ? 'adopt' : 'recover';
-  const nowMs = Math.max(view.clusterMs, wallMs);
+  const nowMs = clusterNowMs(view, wallMs);
   const active = activeOperation(volumeRow(view, name));
   const cancelled = active ? volumesOfOperation(view, active.id) : [];
   const failures = cancelled.flatMap((row) =>

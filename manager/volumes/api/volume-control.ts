@@ -17,6 +17,7 @@ import { activeOperation } from '../rules/changes.ts';
 import { cleanPath, describeVolume } from '../rules/policy.ts';
 import { slotUsesOf, volumeRow } from '../rules/users.ts';
 import { volumeProblems } from '../../reports/problems/volume-problems.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
 import { findService } from '../../controlapi/services/service.ts';
@@ -78,7 +79,7 @@ export class VolumeControl implements VolumeApi {
     { measure }: VolumeQuery,
   ): Promise<readonly VolumeProblem[]> {
     const view = await freshView(this.#parts, context);
-    const all = volumeProblems(view, Math.max(view.clusterMs, this.#parts.wallMs()));
+    const all = volumeProblems(view, clusterNowMs(view, this.#parts.wallMs()));
     const problems = volumeProblemsFor(view, context, all);
     if (!measure) return problems;
     const names = problems.filter(isChoice).map(({ Volume }) => Volume);

@@ -15,6 +15,7 @@ import type {
 import { putOperation, setHome } from '../rules/changes.ts';
 import { nodeName } from '../rules/copies.ts';
 import { tasksMounting, volumeRow } from '../rules/users.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -137,7 +138,7 @@ export class ArchiveControl implements VolumeArchiveApi {
   /** An import is a restore whose files are staged already, so it begins by stopping the tasks at the home, unless it has to wait. */
   #begin(view: StoreView, query: ImportQuery, node: NodeRow, id: string): Change<void> {
     const { name, source, overwrite = false } = query;
-    const nowMs = Math.max(view.clusterMs, Math.floor(this.#parts.wallMs()));
+    const nowMs = clusterNowMs(view, this.#parts.wallMs());
     const row = volumeRow(view, name);
     const wanted = onVolumes(view, 'restore', [name]);
     const stopsNow =

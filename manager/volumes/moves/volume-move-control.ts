@@ -16,6 +16,7 @@ import { cleanPath, describeVolume, isHostPath } from '../rules/policy.ts';
 import { volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { pairsAmong, whyNotTarget } from '../../standby/placement/standby-swap.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -67,7 +68,7 @@ export class VolumeMoveControl implements VolumeMoveApi {
   }
 
   #nowMs(view: StoreView): number {
-    return Math.max(view.clusterMs, Math.floor(this.#wallMs()));
+    return clusterNowMs(view, this.#wallMs());
   }
 }
 
