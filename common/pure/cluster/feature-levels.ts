@@ -37,6 +37,8 @@ export const featureLevel = {
   openRoutes: 8,
   /** A new or changed route with a password is served over plain HTTP only with `tls: off`. */
   passwordTls: 8,
+  /** The reason of a timeline entry holds its fields as JSON. */
+  entryFields: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -1,8 +1,8 @@
 // The formats of the timeline's reasons that have variable parts. Writers fill a format and the timeline reads it back, both by its name.
-// Managers have stored each one, so add a format, but never change one. To reword an entry, change manager/reports/timeline.
+// Managers have stored each one, so never change one. A new entry uses `codedReason` and needs no format. To reword an entry, change manager/reports/timeline.
 
 /** `{n}` is a number, `{i}` an id, `{w}` a word, `{s}` the shortest text that fits and `{t}` the longest. In each group, the first match counts. */
-const formats = {
+export const formats = {
   change: {
     sameNodeStatus: 'node status',
     nodeStatus: 'node status: {t}',

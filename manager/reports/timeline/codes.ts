@@ -36,6 +36,9 @@ export const entryCodes = {
   other: 'anything else. A later release may give such an entry a code of its own',
 } as const;
 
+/** The sentence of each entry that `codedReason` writes, by its code. A `{name}` is a field. Codes and the names of fields are stored, so they never change. */
+export const codedSentences = {} as const;
+
 export type EntryCode = keyof typeof entryCodes;
 
 /** What an entry says, for programs and for people. An entry with an empty text is left out. */

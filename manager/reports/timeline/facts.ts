@@ -2,7 +2,7 @@ import { readReason } from '../../../common/pure/cluster/reason-formats.ts';
 import { slotsUsing } from '../../volumes/rules/users.ts';
 import type { History } from './history.ts';
 import type { TimelineRecord } from './records.ts';
-import { accessSentence, sentenceOf } from './sentences.ts';
+import { accessSentence, codedSentence, sentenceOf } from './sentences.ts';
 import { serviceSentence } from './service-sentences.ts';
 import { reportFacts, stepFacts, type TaskClause } from './task-sentences.ts';
 
@@ -70,6 +70,8 @@ export function factsOf(history: History, record: TimelineRecord): readonly Fact
     return [{ ...blank, kind: 'access', code: 'task-access', serviceId, text }];
   }
   const topic = topicOf(history, record);
+  const coded = codedSentence(record);
+  if (coded !== undefined) return [{ ...topic, ...coded }];
   if (action === 'status report' || topic.kind === 'task') {
     const facts = (action === 'status report' ? reportFacts : stepFacts)(history, record);
     return facts.map((fact) => ({ ...blank, kind: 'task', ...fact }));

@@ -9,7 +9,9 @@ import {
 import type { NodeSpec, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
+import type { codedSentences } from './codes.ts';
 import { isSameSpec, keyChanges, nodeChanges } from './spec-changes.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';
 
@@ -18,6 +20,25 @@ import { describeImpairment } from '../../lifecycle/node-health.ts';
 
 /** Bounds what one record adds to the timeline. */
 const detailLengthMax = 200;
+
+type FieldsOf<Text> = Text extends `${string}{${infer Name}}${infer Rest}`
+  ? Record<Name, string | number> & FieldsOf<Rest>
+  : object;
+
+/** The reason of an entry in `codedSentences`. Its action is the code in words, by which the archive classifies it like any other. */
+export function codedReason<Code extends keyof typeof codedSentences>(
+  cluster: { readonly level: number },
+  code: Code,
+  fields: FieldsOf<(typeof codedSentences)[Code]>,
+): string {
+  const action = String(code).replaceAll('-', ' ');
+  // A manager of 0.7.0 would show the JSON to users.
+  if (!hasFeature(cluster, 'entryFields')) return action;
+  const json = JSON.stringify(fields, (_, value: unknown) =>
+    typeof value === 'string' ? clipped(value) : value,
+  );
+  return `${action}: ${json}`;
+}
 
 export function reasonWith(action: string, detail: string): string {
   return detail === '' ? action : `${action}: ${clipped(detail)}`;

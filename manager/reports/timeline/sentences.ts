@@ -4,8 +4,9 @@ import {
   type FormOf,
   type Reading,
 } from '../../../common/pure/cluster/reason-formats.ts';
+import { tryParseJson } from '../../../common/pure/text/json.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
-import { leftOut, type Sentence } from './codes.ts';
+import { codedSentences, leftOut, type Sentence } from './codes.ts';
 import type { History } from './history.ts';
 import { listed } from './names.ts';
 import { splitVolumeDetail } from './reasons.ts';
@@ -246,6 +247,15 @@ const byAccess: Readonly<Record<FormOf<'request'>, Template>> = {
   kill: ['asked to send {2} to task {1}'],
 };
 
+/** The sentence of a record that `codedReason` wrote with its fields; undefined for any other record. */
+export function codedSentence({ action, detail }: TimelineRecord): Sentence<string> | undefined {
+  const code = action.replaceAll(' ', '-');
+  const template = (codedSentences as Record<string, string>)[code];
+  if (typeof template !== 'string') return undefined;
+  const fields = tryParseJson(detail) as Record<string, string | number> | undefined;
+  return fields && { code, text: fill(template, (name) => String(fields[name] ?? '(unknown)')) };
+}
+
 /** The sentence of a record, also for a reason that this release does not know. It is empty if the record is left out. */
 export function sentenceOf(history: History, record: TimelineRecord): Sentence<string> {
   const { line, action, detail, rows } = record;
@@ -271,9 +281,10 @@ export function sentenceOf(history: History, record: TimelineRecord): Sentence<s
   );
 }
 
-/** The codes of `sentenceOf`, each with one of its sentences. */
+/** The codes of `codedSentence` and `sentenceOf`, each with one of its sentences. */
 export function sentenceCodes(): ReadonlyMap<string, string> {
   return new Map([
+    ...Object.entries<string>(codedSentences),
     ...[...byAction].map(([action, text]) => [codeOf(action), text] as const),
     ...Object.values(byForm)
       .toReversed()
