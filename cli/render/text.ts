@@ -1,18 +1,5 @@
 import { compareText } from '../../common/pure/text/text.ts';
 
-/** The length to which tables truncate an id. */
-const shortIdLength = 12;
-
-/** The first characters of an id, as Docker's tables show it. */
-export function shortId(id: string): string {
-  return id.slice(0, shortIdLength);
-}
-
-/** The text with its first letter in upper case: Docker's way to show states. */
-export function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
-}
-
 /**
  * Escapes control characters, so that a name or error from a container cannot control the terminal
  * or break a line. Line feeds and tabs become spaces.

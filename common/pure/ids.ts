@@ -35,3 +35,8 @@ export function newId<Kind extends string>(random: { below(limit: number): numbe
 export function asId<Kind extends string>(text: string): Id<Kind> {
   return text as Id<Kind>;
 }
+
+/** The first characters of an id, as Docker's tables show it. */
+export function shortId(id: string): string {
+  return id.slice(0, 12);
+}

@@ -1,6 +1,6 @@
 import { type Signal, signal } from '@preact/signals';
 
-import { shortList } from '../../proto/http/doctor-report.ts';
+import { shortList } from '../../common/pure/text/phrases.ts';
 import type { Tone } from '../model/health.ts';
 import { type Client, messageOf } from './client.ts';
 import { changeStack, type StackVerb } from './stack-lifecycle.ts';

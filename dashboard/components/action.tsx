@@ -2,9 +2,9 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
 import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import { messageOf } from '../api/client.ts';
 import { useSession } from '../api/session.ts';
-import { capitalize } from '../model/format.ts';
 import { ClusterNameContext } from '../api/cluster-name.ts';
 
 export interface ActionProps {

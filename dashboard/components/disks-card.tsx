@@ -1,8 +1,9 @@
 import type { VNode } from 'preact';
 
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { DisksUse } from '../../proto/http/disks.ts';
 import { useLoaded } from '../api/use-loaded.ts';
-import { bytes, capitalize, count, number } from '../model/format.ts';
+import { bytes, count, number } from '../model/format.ts';
 import { Card, Empty } from './card.tsx';
 import { missingText } from './missing-nodes.tsx';
 import { TimeAgo } from './time-ago.tsx';

@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { Live } from '../api/use-live.ts';
-import { capitalize } from '../model/format.ts';
 import { Empty } from './card.tsx';
 import { useFirst } from './use-first.tsx';
 

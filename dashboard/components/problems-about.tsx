@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { Problem } from '../../proto/http/problems.ts';
-import { capitalize } from '../model/format.ts';
 import { problemHealth } from '../model/health.ts';
 
 /** The problems of the page's own subject, each with its remedy. */

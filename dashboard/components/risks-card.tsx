@@ -1,9 +1,10 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { Risk } from '../../proto/http/risks.ts';
 import { useSession } from '../api/session.ts';
-import { capitalize, number } from '../model/format.ts';
+import { number } from '../model/format.ts';
 import { problemHref } from '../model/problems.ts';
 import { Action } from './action.tsx';
 import { Badge } from './badge.tsx';

@@ -2,8 +2,9 @@ import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useContext } from 'preact/hooks';
 
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import { useSession } from '../api/session.ts';
-import { capitalize, count } from '../model/format.ts';
+import { count } from '../model/format.ts';
 import { hrefOf, type Section } from '../model/route.ts';
 import { Icon } from './icon.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';

@@ -1,8 +1,8 @@
 import type { ComponentChildren, VNode } from 'preact';
 
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { TimelineEntry } from '../../proto/http/timeline.ts';
 import { useRoute } from '../api/use-live.ts';
-import { capitalize } from '../model/format.ts';
 import { Card, Empty } from './card.tsx';
 import { matches } from './search-box.tsx';
 import { TimeAgo } from './time-ago.tsx';

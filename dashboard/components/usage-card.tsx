@@ -1,11 +1,12 @@
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { HistoryRange } from '../../common/pure/time/history-ranges.ts';
 import type { History, HistoryMark } from '../../proto/http/history.ts';
 import { samplePollMs } from '../api/use-hosts.ts';
 import { useRoute } from '../api/use-live.ts';
-import { bytes, capitalize, count, number } from '../model/format.ts';
+import { bytes, count, number } from '../model/format.ts';
 import { Card, Empty } from './card.tsx';
 import { Chart, type Quantity, timeOfDay } from './chart.tsx';
 import { missingText } from './missing-nodes.tsx';

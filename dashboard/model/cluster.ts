@@ -1,10 +1,11 @@
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type {
   ClusterSummary,
   NodeSummary,
   ServiceSummary,
 } from '../../proto/http/cluster-summary.ts';
 import type { Problem } from '../../proto/http/problems.ts';
-import { capitalize, compareNames, sum } from './format.ts';
+import { compareNames, sum } from './format.ts';
 
 /** A service with its most urgent problem. */
 export interface ShownService extends ServiceSummary {

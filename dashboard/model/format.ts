@@ -44,10 +44,6 @@ export function shortImage(image = ''): string {
   return image.replace(/(:[\w.-]+)@sha256:\w+$/, '$1');
 }
 
-export function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
-}
-
 export function sum<Item>(items: readonly Item[], valueOf: (item: Item) => number): number {
   return items.reduce((total, item) => total + valueOf(item), 0);
 }

@@ -1,7 +1,7 @@
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { NodeSummary, ServiceSummary } from '../../proto/http/cluster-summary.ts';
 import type { Problem } from '../../proto/http/problems.ts';
 import type { ShownService } from './cluster.ts';
-import { capitalize } from './format.ts';
 
 export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'idle';
 

@@ -1,3 +1,4 @@
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import { groupProblems } from '../../proto/http/problem-groups.ts';
 import type { Problem } from '../../proto/http/problems.ts';
 import type {
@@ -7,7 +8,6 @@ import type {
   StackSummary,
 } from '../../proto/http/stacks.ts';
 import type { Cluster, ShownService } from './cluster.ts';
-import { capitalize } from './format.ts';
 import { type Health, isDone, isJob, problemHealth, type Tone } from './health.ts';
 
 const verdicts: Readonly<Record<ReleaseStateName, Health>> = {

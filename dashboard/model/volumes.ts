@@ -1,3 +1,4 @@
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { Problem } from '../../proto/http/problems.ts';
 import {
   isOperating,
@@ -7,7 +8,7 @@ import {
   type VolumeStandbyInfo,
 } from '../../proto/http/volumes.ts';
 import type { Live } from '../api/use-live.ts';
-import { bytes, capitalize } from './format.ts';
+import { bytes } from './format.ts';
 import { type Health, problemHealth } from './health.ts';
 
 const namedCopies = 4;

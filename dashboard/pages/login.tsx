@@ -1,8 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-
-import { capitalize } from '../model/format.ts';
+import { capitalize } from '../../common/pure/text/phrases.ts';
 
 interface LoginProps {
   readonly problem: string;

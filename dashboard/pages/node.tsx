@@ -1,3 +1,4 @@
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { Node, Task } from '../../proto/http/docker-objects.ts';
 import { useHosts } from '../api/use-hosts.ts';
 import { amountsOf, resources } from '../model/host-use.ts';
@@ -19,7 +20,7 @@ import { TasksCard } from '../components/tasks-card.tsx';
 import { TimeAgo } from '../components/time-ago.tsx';
 import { UsageCard } from '../components/usage-card.tsx';
 import { type Cluster, roleOf, runningOn } from '../model/cluster.ts';
-import { capitalize, count } from '../model/format.ts';
+import { count } from '../model/format.ts';
 import { nodeHealth } from '../model/health.ts';
 
 export function NodePage({

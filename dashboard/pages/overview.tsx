@@ -1,3 +1,4 @@
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import { useSession } from '../api/session.ts';
 import { useHosts } from '../api/use-hosts.ts';
 import { useRoute } from '../api/use-live.ts';
@@ -17,7 +18,7 @@ import { TimeAgo } from '../components/time-ago.tsx';
 import { TimelineCard } from '../components/timeline-card.tsx';
 import { useFirst } from '../components/use-first.tsx';
 import { type Cluster, imageOf } from '../model/cluster.ts';
-import { capitalize, count, number, sum } from '../model/format.ts';
+import { count, number, sum } from '../model/format.ts';
 import { isDone, isJob, problemHealth, runningText, serviceHealth } from '../model/health.ts';
 import { problemHref } from '../model/problems.ts';
 import { hrefOf } from '../model/route.ts';

@@ -1,6 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { RouteCertificate, RouteSummary } from '../../proto/http/routes.ts';
 import { useRoute } from '../api/use-live.ts';
 import { Badge } from '../components/badge.tsx';
@@ -8,7 +9,7 @@ import { ListCard } from '../components/list-card.tsx';
 import { Page } from '../components/page.tsx';
 import { matches, SearchBox } from '../components/search-box.tsx';
 import { TimeAgo, TimeUntil } from '../components/time-ago.tsx';
-import { capitalize, compareNames, count } from '../model/format.ts';
+import { compareNames, count } from '../model/format.ts';
 import { certificateHealth, guardText, isLinkable, issuerText } from '../model/http-routes.ts';
 import { hrefOf } from '../model/route.ts';
 

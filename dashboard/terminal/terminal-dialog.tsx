@@ -1,10 +1,10 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
+import { capitalize } from '../../common/pure/text/phrases.ts';
 import { messageOf } from '../api/client.ts';
 import { Badge } from '../components/badge.tsx';
 import { commandWords } from '../model/command-words.ts';
-import { capitalize } from '../model/format.ts';
 import { TerminalKeys } from './terminal-keys.tsx';
 import { useTerminal } from './use-terminal.ts';
 

@@ -5,10 +5,10 @@ import { asId } from '../../common/pure/ids.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
 import { deadlines } from '../deadlines.ts';
 import { describeImpairment, isStalled } from '../lifecycle/node-health.ts';
+import { nodeName } from '../specs/nodes/names.ts';
 import { nodeIs } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { nodeName } from '../volumes/rules/copies.ts';
 
 const pauseMs = 1000;
 /** How often an interruption renews a step's time. */

@@ -1,11 +1,11 @@
 import { MountType, type TaskSpec } from '../../proto/gen/specs.ts';
+import { nodeName } from '../specs/nodes/names.ts';
 import type { Hold } from '../specs/services/dependencies.ts';
 import { isDisputed } from '../store/node-machines.ts';
 import { isBelowFloor } from '../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { nodeName } from '../volumes/rules/copies.ts';
 import { usesOfTask } from '../volumes/rules/mounts.ts';
 import { courseOf } from './course.ts';
 import { describeImpairment, isStalled } from './node-health.ts';

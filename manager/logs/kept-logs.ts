@@ -5,11 +5,11 @@ import { asId } from '../../common/pure/ids.ts';
 import { newListKeptLogsRequest, type KeptLog } from '../../proto/gen/logs.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { keptLogsClient } from '../../proto/rpc/logs.ts';
+import { nodeName } from '../specs/nodes/names.ts';
 import type { KeptTask } from './broker/log-reader.ts';
 import { isDown } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { nodeName } from '../volumes/rules/copies.ts';
 
 /** The nodes answer from memory. */
 const answerMs = 5000;

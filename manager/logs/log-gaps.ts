@@ -5,12 +5,12 @@ import type { TimelineLine } from '../../proto/gen/changeset.ts';
 import type { LogMessage, LogOptions } from '../../proto/ports/cluster-api.ts';
 import { historyLimit } from '../orchestrator/reaper/plan-reap.ts';
 import { parseReason } from '../reports/timeline/reasons.ts';
+import { nodeName } from '../specs/nodes/names.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { isInRange, type LogRequest } from './log-target.ts';
 import { isLogOf, type KeptSurvey } from './kept-logs.ts';
 import type { KeptTask } from './broker/log-reader.ts';
-import { nodeName } from '../volumes/rules/copies.ts';
 import { logRetention } from '../../common/pure/logs/log-retention.ts';
 
 /** A task or a line that comes this soon after a start counts as the first. */

@@ -1,8 +1,8 @@
 import { MeshStage, type MeshState } from '../../proto/gen/objects.ts';
 import { canEncrypt } from '../specs/nodes/mesh.ts';
+import { nodeName } from '../specs/nodes/names.ts';
 import { isDown } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
-import { nodeName } from '../volumes/rules/copies.ts';
 
 /** What keeps traffic from being encrypted or switched, and what to do. The cause names the nodes. */
 export interface Obstacle {

@@ -1,11 +1,11 @@
 // Judges what the nodes have found out about the paths that a switch would send traffic over.
 import { wireGuardPort } from '../../common/pure/net/data-plane.ts';
-import { shortList } from '../../proto/http/doctor-report.ts';
+import { shortList } from '../../common/pure/text/phrases.ts';
 import { dataPathPortOf } from '../specs/nodes/mesh.ts';
+import { nodeName } from '../specs/nodes/names.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { nodeName } from '../volumes/rules/copies.ts';
 import { summarize, type Obstacle } from './obstacles.ts';
 
 type Pair = readonly [NodeRow, NodeRow];

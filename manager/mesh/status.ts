@@ -6,11 +6,11 @@ import type {
   NodeEncryption,
 } from '../../proto/http/encryption.ts';
 import { dataPathPortOf, meshOf, sendsEncrypted } from '../specs/nodes/mesh.ts';
+import { nodeName } from '../specs/nodes/names.ts';
 import { isDown } from '../store/node-status.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { nodeName } from '../volumes/rules/copies.ts';
 import { delayOf, faultOf, hasArrived, summarize, type Obstacle } from './obstacles.ts';
 import { isTest, nodesBehind } from './stages.ts';
 import { deadlines } from '../deadlines.ts';

@@ -3,6 +3,7 @@ import { shellQuote } from '../../common/pure/text/shell-quote.ts';
 import { DataPhase, type Release, type VolumeOperation, Table } from '../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../proto/gen/specs.ts';
 import { deadlines } from '../deadlines.ts';
+import { nodeName } from '../specs/nodes/names.ts';
 import { isHeldByData, stopsStack } from '../stacks/rules/data-hold.ts';
 import { asksForReboot, isPatientDrain, liveClusterLock } from '../specs/nodes/reboot.ts';
 import { activeRelease, partsOf, releaseTitle } from '../stacks/rules/stack.ts';
@@ -18,7 +19,7 @@ import {
   stopsTasks,
   isScheduledBackup,
 } from '../volumes/rules/changes.ts';
-import { homeNode, nodeName } from '../volumes/rules/copies.ts';
+import { homeNode } from '../volumes/rules/copies.ts';
 import { describeVolume } from '../volumes/rules/policy.ts';
 import type { Activity } from './activity.ts';
 import { heldByMigrations } from './migrations.ts';

@@ -1,8 +1,8 @@
 // Applies the table to what is going on.
 import { asId } from '../../common/pure/ids.ts';
+import { shortList } from '../../common/pure/text/phrases.ts';
 import type { Read } from '../../proto/gen/changeset.ts';
 import { Table } from '../../proto/gen/objects.ts';
-import { shortList } from '../../proto/http/doctor-report.ts';
 import { readReleases, stackOf } from '../stacks/rules/stack.ts';
 import { serviceBucket, servicesBucket } from '../store/buckets.ts';
 import { readBucket, homeOf, readOf } from '../store/ops.ts';

@@ -1,6 +1,6 @@
 import type { ServiceId } from '../../common/pure/ids.ts';
 import type { RecentTraffic } from '../../proto/http/routes.ts';
-import { nodeName } from '../volumes/rules/copies.ts';
+import { nodeName } from '../specs/nodes/names.ts';
 import type { StoreView } from '../store/view.ts';
 import { trafficWindowMsMax, type TrafficView } from '../traffic/traffic-view.ts';
 

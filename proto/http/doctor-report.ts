@@ -29,11 +29,3 @@ export interface DoctorFinding {
   /** The suggested remedy, or empty if there is nothing to do. */
   readonly Fix: string;
 }
-
-const namesShownMax = 5;
-
-/** Formats a list of names, abbreviating a long one as `n1, n2, n3, n4, n5 and 95 more`. */
-export function shortList(names: readonly string[]): string {
-  if (names.length <= namesShownMax + 1) return names.join(', ');
-  return `${names.slice(0, namesShownMax).join(', ')} and ${names.length - namesShownMax} more`;
-}

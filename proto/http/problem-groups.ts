@@ -1,4 +1,4 @@
-import { shortList } from './doctor-report.ts';
+import { shortList } from '../../common/pure/text/phrases.ts';
 import type { Problem } from './problems.ts';
 
 type Linked = Omit<Problem, 'Remedy'>;

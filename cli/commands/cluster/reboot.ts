@@ -1,5 +1,5 @@
+import { counted } from '../../../common/pure/text/phrases.ts';
 import { decodeText } from '../../../common/pure/text/text.ts';
-import { counted } from '../node/render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import type { ServiceView } from '../../render/views.ts';

@@ -1,10 +1,10 @@
 /** The refusals, steps and warnings of `cluster rm`. */
 import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels/labels.ts';
+import { counted } from '../../../common/pure/text/phrases.ts';
 import type { FloatingAddressInfo } from '../../../proto/http/addresses.ts';
 import type { LeavingVolume, NodeRemoval } from '../../../proto/http/node-removal.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
-import { counted } from '../node/render/moves.ts';
 import type { RemovalHosts } from './rm-hosts.ts';
 import { roleOf, type RollNode } from './roll-nodes.ts';
 

@@ -1,6 +1,6 @@
 /** How many of the new hosts of `cluster up` become managers. */
+import { counted } from '../../../common/pure/text/phrases.ts';
 import { CliError } from '../context.ts';
-import { counted } from '../node/render/moves.ts';
 import type { Member } from './membership.ts';
 import type { Host } from './survey.ts';
 

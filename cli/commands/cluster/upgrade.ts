@@ -1,5 +1,5 @@
 import { belowFloor, floorRelease } from '../../../common/pure/cluster/feature-levels.ts';
-import { counted } from '../node/render/moves.ts';
+import { counted } from '../../../common/pure/text/phrases.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';

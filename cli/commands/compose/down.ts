@@ -1,6 +1,6 @@
 /** `compose down`. */
 import { HookLabel } from '../../../common/pure/labels/labels.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { Stack } from '../../../proto/http/stacks.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { inWaves, withDependencies } from '../../../proto/http/stop-start.ts';

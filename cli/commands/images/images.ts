@@ -1,7 +1,7 @@
+import { shortId } from '../../../common/pure/ids.ts';
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import { isPlainTable, renderList } from '../../render/format.ts';
-import { shortId } from '../../render/text.ts';
 import { type EngineImage, findImage, findOwnImage } from './build/engine.ts';
 import type { DockerHost } from './build/host.ts';
 import { ImageSender } from './build/image-sender.ts';

@@ -1,6 +1,6 @@
+import { shortId } from '../../../common/pure/ids.ts';
 import type { DockerLists } from '../../../proto/http/docker-responses.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
-import { shortId } from '../../render/text.ts';
 import { readService, type ServiceView } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
 import { apiPath, unlessNotFound } from '../resources.ts';

@@ -1,5 +1,6 @@
+import { counted } from '../../../common/pure/text/phrases.ts';
 import type { RebalanceReport } from '../../../proto/http/moves.ts';
-import { counted, moveProgress, renderPlan } from './render/moves.ts';
+import { moveProgress, renderPlan } from './render/moves.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';

@@ -1,5 +1,5 @@
+import { shortId } from '../../../common/pure/ids.ts';
 import { renderServiceList, sortServices } from './render/service-list.ts';
-import { shortId } from '../../render/text.ts';
 import { readService } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
 import { askList, parseFilters, printJson } from '../resources.ts';

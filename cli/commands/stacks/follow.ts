@@ -1,8 +1,9 @@
+import { shortId } from '../../../common/pure/ids.ts';
 import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { healthNoteOf, withHealthNote } from '../../../common/pure/docker/health-note.ts';
 import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
-import { printable, printableLog, shortId } from '../../render/text.ts';
+import { printable, printableLog } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import type { Phase } from '../phase-timer.ts';

@@ -1,8 +1,8 @@
+import { counted } from '../../../common/pure/text/phrases.ts';
 import type { Stack, StackOrigin } from '../../../proto/http/stacks.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { printable } from '../../render/text.ts';
 import { pathText, type PreparedProject } from './project.ts';
-import { counted } from '../node/render/moves.ts';
 
 /** The plan's lines about the project, and their digests. Those whose digest is `known` are only counted. */
 export function projectNotes(

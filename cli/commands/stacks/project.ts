@@ -1,7 +1,7 @@
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { StackPaths } from '../../../proto/http/stack-paths.ts';
 import { readRecipes, type Recipe } from '../../compose/build/recipes.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';

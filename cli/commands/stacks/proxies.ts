@@ -1,4 +1,4 @@
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { ComposeModel } from '../../compose/model.ts';
 import { printable } from '../../render/text.ts';
 import type { DockerHost } from '../images/build/host.ts';

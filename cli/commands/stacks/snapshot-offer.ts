@@ -1,7 +1,7 @@
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { EmptyVolume, PlanQuestion, StackPlan } from '../../../proto/http/stacks.ts';
 import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';

@@ -6,7 +6,7 @@ import {
   releaseWith,
   type Feature,
 } from '../../../common/pure/cluster/feature-levels.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { DeployRequest } from '../../../proto/http/stacks.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeModel, KeyPath } from '../../compose/model.ts';

@@ -1,5 +1,5 @@
+import { counted } from '../../../common/pure/text/phrases.ts';
 import type { CopyRemoval, PruneRequest } from '../../../proto/http/volumes.ts';
-import { counted } from '../node/render/moves.ts';
 import { printable, printableLines } from '../../render/text.ts';
 import { copyLine, keptLines, removalConsequences } from './render/volume-changes.ts';
 import { confirm } from '../confirm.ts';

@@ -1,6 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { Task } from '../../../proto/http/docker-objects.ts';
 import type { JobRunInfo } from '../../../proto/http/jobs.ts';
 import { chunksOf, type Client } from '../../api/client.ts';
@@ -9,7 +10,7 @@ import { Card, Empty } from '../../components/card.tsx';
 import { LogBox, LogRow } from '../../components/log-box.tsx';
 import { taskName } from '../../components/tasks-card.tsx';
 import type { Cluster } from '../../model/cluster.ts';
-import { capitalize, number } from '../../model/format.ts';
+import { number } from '../../model/format.ts';
 import { type LogLine, LogParser } from '../../model/log-parser.ts';
 
 interface RunLogProps {

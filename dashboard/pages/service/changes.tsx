@@ -2,11 +2,11 @@ import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 
 import { filesLabel } from '../../../common/pure/labels/labels.ts';
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { FieldChange, ServiceChanges } from '../../../proto/http/service-changes.ts';
 import { useRoute } from '../../api/use-live.ts';
 import { Card, Empty } from '../../components/card.tsx';
 import { mask, useReveal } from '../../components/use-reveal.tsx';
-import { capitalize } from '../../model/format.ts';
 import { fieldTitle, publicValue } from '../../model/specs.ts';
 
 /** A release is kept only once it has succeeded, which emits no event. */

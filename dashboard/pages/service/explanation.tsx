@@ -1,11 +1,12 @@
 import type { VNode } from 'preact';
 
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { WaitingTasks } from '../../../proto/http/explanation.ts';
 import { useRoute } from '../../api/use-live.ts';
 import { Badge } from '../../components/badge.tsx';
 import { Card } from '../../components/card.tsx';
 import { useFirst } from '../../components/use-first.tsx';
-import { capitalize, count } from '../../model/format.ts';
+import { count } from '../../model/format.ts';
 import { hrefOf } from '../../model/route.ts';
 
 /** Why tasks do not run, and what would make them. Tasks that only start or wait for their turn are left out. */

@@ -1,3 +1,4 @@
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { Service, Task } from '../../../proto/http/docker-objects.ts';
 import { promoteService } from '../../api/actions.ts';
 import { useSession } from '../../api/session.ts';
@@ -9,7 +10,7 @@ import { filters } from '../../api/client.ts';
 import { useLive } from '../../api/use-live.ts';
 import { Card } from '../../components/card.tsx';
 import { Bar } from '../../components/meter.tsx';
-import { capitalize, shortImage } from '../../model/format.ts';
+import { shortImage } from '../../model/format.ts';
 import type { Health } from '../../model/health.ts';
 
 interface RolloutProps {

@@ -1,5 +1,5 @@
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { Service, Task } from '../../../proto/http/docker-objects.ts';
-import { capitalize } from '../../model/format.ts';
 import { ChangesCard } from './changes.tsx';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { ServiceSummary } from '../../../proto/http/cluster-summary.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { useSession } from '../../api/session.ts';
 import { Action } from '../../components/action.tsx';
 import { isDone, isJob } from '../../model/health.ts';

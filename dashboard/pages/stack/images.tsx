@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { StackSummary } from '../../../proto/http/stacks.ts';
 import type { ServiceImage } from '../../../proto/http/updates.ts';
 import { ApiError } from '../../api/client.ts';
@@ -11,7 +12,6 @@ import { Badge } from '../../components/badge.tsx';
 import { Card } from '../../components/card.tsx';
 import { LoadError } from '../../components/list-card.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';
-import { capitalize } from '../../model/format.ts';
 import { isInProgress } from '../../model/stacks.ts';
 import { ReleaseAction } from './release-action.tsx';
 

@@ -1,9 +1,10 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { FoundLine, LogSearch } from '../../../proto/http/log-search.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { capitalize, count, number } from '../../model/format.ts';
+import { count, number } from '../../model/format.ts';
 import { printableLine } from '../../model/log-parser.ts';
 
 interface ResultsProps {

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { LogSearch } from '../../../proto/http/log-search.ts';
 import type { StackSummary } from '../../../proto/http/stacks.ts';
 import { messageOf } from '../../api/client.ts';
@@ -8,7 +9,6 @@ import { useSession } from '../../api/session.ts';
 import type { Live } from '../../api/use-live.ts';
 import { Card, Empty } from '../../components/card.tsx';
 import type { Cluster } from '../../model/cluster.ts';
-import { capitalize } from '../../model/format.ts';
 import { LogResults } from './log-results.tsx';
 
 interface SearchProps {

@@ -1,12 +1,13 @@
 import type { VNode } from 'preact';
 
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { ReleaseSummary } from '../../../proto/http/stacks.ts';
 import { useRoute } from '../../api/use-live.ts';
 import { releasePollMs } from '../../api/use-stacks.ts';
 import { Badge } from '../../components/badge.tsx';
 import { Card } from '../../components/card.tsx';
 import { Bar } from '../../components/meter.tsx';
-import { capitalize, count } from '../../model/format.ts';
+import { count } from '../../model/format.ts';
 import { stepHealth } from '../../model/stacks.ts';
 import { Rollback } from './rollback.tsx';
 

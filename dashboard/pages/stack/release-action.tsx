@@ -1,12 +1,12 @@
 import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
 import type { VNode } from 'preact';
 
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { ReleaseStart, RollbackRequest } from '../../../proto/http/stacks.ts';
 import type { UpdateRequest } from '../../../proto/http/updates.ts';
 import { useSession } from '../../api/session.ts';
 import { useLoaded } from '../../api/use-loaded.ts';
 import { Action, type ActionProps } from '../../components/action.tsx';
-import { capitalize } from '../../model/format.ts';
 import { Checkpoint } from './checkpoint.tsx';
 
 interface ReleaseCall {

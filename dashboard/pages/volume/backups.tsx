@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
 import { useSession } from '../../api/session.ts';
 import { useRoute } from '../../api/use-live.ts';
@@ -13,7 +14,7 @@ import { LoadError } from '../../components/list-card.tsx';
 import { TimeAgo, TimeUntil } from '../../components/time-ago.tsx';
 import { useFirst } from '../../components/use-first.tsx';
 import { Verified } from '../../components/verified.tsx';
-import { bytes, capitalize } from '../../model/format.ts';
+import { bytes } from '../../model/format.ts';
 import { volumePollMs } from '../../model/volumes.ts';
 
 /** The schedule, the latest result and the snapshots of a volume that has a home. */

@@ -1,6 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { VolumeMove, VolumeMoveRequest } from '../../../proto/http/volume-moves.ts';
 import { isOperating, operationName, type ClusterVolume } from '../../../proto/http/volumes.ts';
 import type { Client } from '../../api/client.ts';
@@ -11,7 +12,7 @@ import { Card } from '../../components/card.tsx';
 import { Bar } from '../../components/meter.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';
 import type { Cluster } from '../../model/cluster.ts';
-import { bytes, capitalize } from '../../model/format.ts';
+import { bytes } from '../../model/format.ts';
 import { nodeHealth } from '../../model/health.ts';
 
 interface MoveProps {

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
+import { capitalize } from '../../../common/pure/text/phrases.ts';
 import {
   isOperating,
   operationName,
@@ -21,7 +22,7 @@ import { ServiceLinks } from '../../components/service-links.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';
 import { useFirst } from '../../components/use-first.tsx';
 import { type Cluster, servicesNamed } from '../../model/cluster.ts';
-import { bytes, capitalize } from '../../model/format.ts';
+import { bytes } from '../../model/format.ts';
 import { hrefOf } from '../../model/route.ts';
 import {
   sizeText,

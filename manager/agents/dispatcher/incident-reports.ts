@@ -17,7 +17,8 @@ import {
   type IncidentRecord,
 } from '../../../proto/gen/objects.ts';
 import { storedNumber } from '../../reports/timeline/incident-bounds.ts';
-import { nodeNameOf, taskName } from '../../reports/timeline/names.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
+import { taskName } from '../../specs/tasks/task-name.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
 import { slotTasks } from '../../specs/tasks/succession.ts';
 import { createOp, homeOf, putOp } from '../../store/ops.ts';

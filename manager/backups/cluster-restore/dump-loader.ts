@@ -8,6 +8,7 @@ import {
   type DumpLoad,
   type RestoredVolume,
 } from '../../../proto/gen/objects.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
 import { newerCopy, twinsOfLostHome } from '../../volumes/rules/adoption.ts';
 import {
   failureCode,
@@ -35,7 +36,6 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isUp } from '../../store/task-state.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { NodeJobs, type NodeJobParts } from '../repository/node-jobs.ts';
 import type { LeaderWriter, Write } from '../../leader/leader-writer.ts';

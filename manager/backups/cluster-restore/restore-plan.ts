@@ -1,5 +1,6 @@
 // What `shoal restore --from` shows before it changes anything.
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
+import { counted, listed } from '../../../common/pure/text/phrases.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { belongsToSystem } from '../../../common/pure/volumes/system-paths.ts';
 import { showsHost } from '../../../common/pure/volumes/volume-options.ts';
@@ -9,10 +10,10 @@ import { Table } from '../../../proto/gen/objects.ts';
 import { MountType, NodeRole, type Mount } from '../../../proto/gen/specs.ts';
 import type { ClusterRestorePlan, RestorePart } from '../../../proto/http/cluster-restore.ts';
 import { refuseOriginalAddress } from '../../ca/join-address.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { shownLocation } from '../repository/repository-spec.ts';
 import { backupMethod, isExtraDump } from '../rules/backup-method.ts';
 import { seriesOf } from '../../store/tables/volumes.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { dumpGap, pendingDumpOf } from '../rules/dumps.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { cleanPath, describeVolume, homedPaths, isHostPath } from '../../volumes/rules/policy.ts';
@@ -24,7 +25,6 @@ import { activeRelease, releaseTitle } from '../../stacks/rules/stack.ts';
 import { whyNotRehearsed } from '../../specs/services/rehearsal-mounts.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { counted, listed } from '../../reports/timeline/names.ts';
 import { shrinkWarning, snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { nodeAddresses, rehearsalWarnings } from './rehearsal.ts';
 import type { Survey, SurveyedVolume } from './survey.ts';

@@ -9,9 +9,9 @@ import {
   type ClusterRestore,
 } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { clusterTarget, retentionInForce, storedBackups } from '../rules/backups.ts';
 import { failOperation, putHome } from '../../volumes/rules/changes.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { formatRetention } from '../rules/retention.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';

@@ -5,8 +5,8 @@ import {
   replacesLabel,
 } from '../../../common/pure/labels/labels.ts';
 import { NodeAvailability, NodeRole, type NodeSpec } from '../../../proto/gen/specs.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { replacedBy } from '../../specs/nodes/constraint.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
 

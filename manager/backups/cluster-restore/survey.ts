@@ -2,6 +2,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError, refuseInput, ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/backups/snapshot-id.ts';
+import { counted } from '../../../common/pure/text/phrases.ts';
 import type { BackupSnapshot, ResticRepository } from '../../../proto/gen/backups.ts';
 import {
   newDumpLoad,
@@ -18,7 +19,6 @@ import { slotsBoundTo } from '../../volumes/rules/users.ts';
 import { parseBackup } from '../../store/backup.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { counted } from '../../reports/timeline/names.ts';
 import { clusterRepository, volumeRepository } from '../repository/repositories.ts';
 import { snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { surveyContents, type ContentLocation, type StoredContent } from './contents.ts';

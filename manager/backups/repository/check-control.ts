@@ -13,6 +13,7 @@ import type {
   RepairResult,
   VerifyResult,
 } from '../../../proto/http/backup-checks.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import {
   damagedSnapshots,
   isLatestDamaged,
@@ -21,7 +22,6 @@ import {
 } from '../rules/backup-checks.ts';
 import { damageRemedy, describeDamage } from '../rules/backup-damage.ts';
 import { clusterTarget, storedBackups } from '../rules/backups.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { cleanPath } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { isRehearsal, isRestoring } from '../../store/cluster-restore.ts';

@@ -4,8 +4,8 @@ import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.t
 import { asId } from '../../../common/pure/ids.ts';
 import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
 import { type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { backupRepository } from '../rules/backups.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';

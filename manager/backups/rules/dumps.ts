@@ -2,12 +2,12 @@
 import { BackupLabel } from '../../../common/pure/labels/labels.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { DumpLoad, RestoredVolume } from '../../../proto/gen/objects.ts';
+import { nodeRefOf } from '../../specs/nodes/names.ts';
 import { clusterRestore } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupLabel } from './backup-labels.ts';
-import { nodeRefOf } from '../../volumes/rules/copies.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { successorOf } from './unrestored.ts';
 import { slotsBoundTo, volumeRow, type SlotUses } from '../../volumes/rules/users.ts';

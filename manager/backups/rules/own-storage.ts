@@ -2,10 +2,10 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { serverOfLocation } from '../../../common/pure/backups/storage-server.ts';
 import type { BackupResult } from '../../../proto/gen/backups.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupRepository, type Taken } from './backups.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { hasAddress } from '../../specs/nodes/paths.ts';
 import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 

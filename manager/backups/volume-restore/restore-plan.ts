@@ -11,6 +11,7 @@ import {
   VolumeOperationState,
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
+import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import { putOperation, setHome, beginOperation } from '../../volumes/rules/changes.ts';
 import {
   copiesOf,
@@ -18,8 +19,6 @@ import {
   homeName,
   homeNode,
   isReporting,
-  nodeName,
-  nodeRef,
   standingOf,
 } from '../../volumes/rules/copies.ts';
 import { cleanPath, isHostPath } from '../../volumes/rules/policy.ts';

@@ -1,7 +1,7 @@
 // What the repository's default schedule and retention do to the volumes.
 import { limits } from '../../../common/pure/limits.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { DefaultSchedule } from '../../../proto/http/volume-backups.ts';
 import { backupCoverage, exclusions } from '../rules/backup-coverage.ts';
 import {

@@ -26,10 +26,10 @@ import {
   hostModeAddresses,
   hostModeRefusal,
 } from '../../specs/nodes/floating.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSpecChange, requireCluster } from './cluster.ts';
 import { deadlines } from '../../deadlines.ts';
 import { hasAddress } from '../../specs/nodes/paths.ts';

@@ -8,12 +8,12 @@ import {
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../proto/http/moves.ts';
 import { whyStopsFirst } from '../../orchestrator/move/drain-order.ts';
 import { isWanted, slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
+import { taskName } from '../../specs/tasks/task-name.ts';
 import type { RebalancePlan } from '../../volumes/placement/rebalance-plan.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal, taskError, shownState, isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { taskName } from '../../reports/timeline/names.ts';
 import { isStoppedForReboot } from '../../specs/tasks/exits.ts';
 import { isDown } from '../../store/node-status.ts';
 import { drainObstacle } from '../../reports/explain/drain-wait.ts';

@@ -3,9 +3,9 @@ import { olderMachineId } from '../../../common/pure/cluster/machine-verdict.ts'
 import { newMachine, newNodeMachines } from '../../../proto/gen/objects.ts';
 import type { Machine, NodeMachines } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
+import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import { hasJoinedAgain, otherMachines, machinesChange } from '../../store/node-machines.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { findNode } from './node.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { StoreView } from '../../store/view.ts';

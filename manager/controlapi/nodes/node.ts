@@ -7,8 +7,8 @@ import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
-import { nodeName } from '../../reports/timeline/names.ts';
 import { nodeUpdateReason, reasonWith } from '../../reports/timeline/reasons.ts';
+import { nodeName, nodesNamed } from '../../specs/nodes/names.ts';
 import { nodeBucket } from '../../store/buckets.ts';
 import { canManage, tooOldToManage } from '../../store/levels.ts';
 import { deleteOp, giveBack, homeOf, putOp, readBucket, readOf } from '../../store/ops.ts';
@@ -24,7 +24,6 @@ import { checkNewLabels } from '../validate/new-labels.ts';
 import { checkSpecSize } from '../validate/spec-size.ts';
 import { isFormerNode } from '../../store/cluster-restore.ts';
 import { refuseIfCopyNeeded } from '../../standby/placement/leaving-pairs.ts';
-import { nodesNamed } from '../../volumes/rules/copies.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import { homeKey } from '../../store/tables/volumes.ts';
 

@@ -12,10 +12,10 @@ import type { Claim } from '../../../proto/gen/changeset.ts';
 import { EndpointMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { addressSpace } from '../../allocator/spaces.ts';
 import { behaviourEntries } from '../../specs/services/behaviours.ts';
+import { taskName } from '../../specs/tasks/task-name.ts';
 import { take } from '../../store/ops.ts';
 import type { NetworkRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { taskName } from '../../reports/timeline/names.ts';
 import type { ErrorFields } from '../../../common/pure/errors.ts';
 
 const label = ComposeLabel.vip;

@@ -5,13 +5,13 @@ import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { ComposeLabel, standbyLabel } from '../../../common/pure/labels/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { isVisiblePreview } from '../../stacks/previews/rules/previews.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
 import { hasBehaviour } from '../../specs/services/behaviours.ts';
 import type { StoreView } from '../../store/view.ts';
 import { offerPairs } from '../../standby/placement/pair-offer.ts';
 import { whyExcluded } from '../../standby/placement/pair-refusals.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import {
   anchorsOf,
   gapText,

@@ -13,9 +13,9 @@ import {
   type ImageNeed,
   type MissingImage,
 } from '../../orchestrator/update/image-needs.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { fileDeployOf } from '../../stacks/files/rules/file-conflicts.ts';
 import { needsOfRelease, needsOfUpdate } from './rules/needed-fetches.ts';
 import { activeRelease } from '../../stacks/rules/stack.ts';

@@ -5,8 +5,8 @@ import { loginRegistryOf } from '../../../common/pure/images/registry-auth.ts';
 import type { FetchImageRequest } from '../../../proto/gen/images.ts';
 import { spareImagesClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { checkMs, type CopiesParts, type SpareCopies } from './spare-copies.ts';
 import { runStep } from '../../leader/node-step.ts';
 

@@ -1,10 +1,10 @@
 // What a deploy stores for later image updates. No spec holds it, so a new schedule restarts no task and repeats no job.
 import type { Actor } from '../../../common/ports/identity.ts';
 import { equalBytes } from '../../../common/pure/text/bytes.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { parseUpdateSchedule } from '../../../common/pure/images/update-schedule.ts';
 import { encodeUpdateSettings, newUpdateSettings, Table } from '../../../proto/gen/objects.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import type { StoreView } from '../../store/view.ts';
 import { withErrors } from '../../stacks/plan/checked-plan.ts';

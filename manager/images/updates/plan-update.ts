@@ -1,7 +1,7 @@
 // The plan of an image update: the services as they run, with other digests.
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { newUpdateSettings, Table } from '../../../proto/gen/objects.ts';
 import type { CheckpointMode } from '../../../proto/http/checkpoints.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { PlanNote, ReleaseOptions } from '../../../proto/http/stacks.ts';
 import { checkpointScope } from '../../stacks/checkpoints/rules/scope.ts';
 import { leftOutText } from '../../stacks/checkpoints/rules/steps.ts';

@@ -1,6 +1,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { actorName } from '../../../common/ports/identity.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { RiskApi } from '../../../proto/ports/risk-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -8,7 +9,6 @@ import { unlessCode } from '../../../common/run/failures.ts';
 import { Slicer } from '../../../common/run/slicer.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newAcceptedRisk, newRiskAcceptance, Table } from '../../../proto/gen/objects.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Risk } from '../../../proto/http/risks.ts';
 import type { RiskFinding } from '../risks/finding.ts';
 import { findRisks, riskView } from '../risks/risk-list.ts';

@@ -1,5 +1,6 @@
 import { MountType } from '../../../proto/gen/specs.ts';
-import { nodeName, copiesOf, homeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
+import { copiesOf, homeName } from '../../volumes/rules/copies.ts';
 import { homedRows } from '../../volumes/rules/gate.ts';
 import { operationHold } from '../../volumes/rules/holds.ts';
 import { boundUses, isBound, usesOfTask } from '../../volumes/rules/mounts.ts';

@@ -3,13 +3,13 @@ import { healthOf, describeImpairment } from '../../lifecycle/node-health.ts';
 import { startAdvancedAtMs } from '../../lifecycle/start-progress.ts';
 import { isDrainMove, nodeAwaitedByDrain } from '../../orchestrator/move/drain-order.ts';
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
 import { unreadinessOf } from '../../specs/tasks/readiness.ts';
 import { lastExitOf } from '../../specs/tasks/exits.ts';
 import { endedByItself } from '../../specs/tasks/serving.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isUp, shownState, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeNameOf } from '../timeline/names.ts';
 import { endOf } from './waits.ts';
 
 /** How long a start without progress counts as normal. */

@@ -1,18 +1,19 @@
+import { shortList, counted } from '../../../common/pure/text/phrases.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { JobRunState, NodeState, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { ServiceExplanation, WaitingTasks } from '../../../proto/http/explanation.ts';
 import { Freshness } from '../../orchestrator/slot/freshness.ts';
 import { isWanted, slotsOf, type Slot } from '../../orchestrator/slot/slot.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { isNearlyFull } from '../../scheduler/node-score.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { latestRun } from '../../specs/services/job.ts';
+import { taskName } from '../../specs/tasks/task-name.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { counted, nodeName, taskName } from '../timeline/names.ts';
 import { dataPlaceOf, homeNotes } from './data-place.ts';
 import { explainPlacement } from './placement.ts';
 import {

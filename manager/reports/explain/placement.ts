@@ -1,9 +1,10 @@
+import { counted } from '../../../common/pure/text/phrases.ts';
 import type { WaitingTasks } from '../../../proto/http/explanation.ts';
 import { demandOf } from '../../scheduler/place-group.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow, SpecRevisionRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { counted, nodeName } from '../timeline/names.ts';
 import type { DataPlace } from './data-place.ts';
 import { problemsOf } from './problems.ts';
 import { suggestChanges } from './suggest.ts';

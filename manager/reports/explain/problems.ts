@@ -1,4 +1,5 @@
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
+import { shortList, counted } from '../../../common/pure/text/phrases.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import {
   NodeAvailability,
@@ -7,15 +8,14 @@ import {
   type PortConfig,
   type ResourceReservations,
 } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { NodeProblem } from '../../../proto/http/explanation.ts';
 import type { Filter } from '../../scheduler/filters/filter.ts';
 import { pluginsFilter } from '../../scheduler/filters/plugins.ts';
 import { hostPortKey, hostPortsOf } from '../../scheduler/host-port.ts';
 import { constraintValue, nodeMatcher, parseConstraint } from '../../specs/nodes/constraint.ts';
+import { taskName } from '../../specs/tasks/task-name.ts';
 import { compareText } from '../../store/order.ts';
 import type { TaskRow } from '../../store/rows.ts';
-import { counted, taskName } from '../timeline/names.ts';
 import {
   activateNode,
   addNodeLabel,

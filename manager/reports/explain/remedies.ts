@@ -12,8 +12,8 @@ import {
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
 import type { Constraint } from '../../specs/nodes/constraint.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { nodeName } from '../timeline/names.ts';
 import { offerOf, type Trial } from './trial.ts';
 
 /** A change to the service or to one node that solves one placement problem. */

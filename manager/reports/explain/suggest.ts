@@ -1,12 +1,11 @@
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { SuggestedChange } from '../../../proto/http/explanation.ts';
 import { demandOf } from '../../scheduler/place-group.ts';
-import { nodeName } from '../timeline/names.ts';
+import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import type { Problem } from './problems.ts';
 import type { Remedy } from './remedies.ts';
 import { refusalsOf, type Trial } from './trial.ts';
 import { maxExplainChanges } from './limits.ts';
-import { nodeRef } from '../../volumes/rules/copies.ts';
 
 /** A node and what keeps a task off it. */
 export interface JudgedNode {

@@ -2,6 +2,7 @@ import { bareMessage, withHealthNote } from '../../../common/pure/docker/health-
 import { asId } from '../../../common/pure/ids.ts';
 import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import type { WaitingTasks } from '../../../proto/http/explanation.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
 import { volumeHoldOf } from '../../volumes/rules/gate.ts';
 import { holdText } from '../../volumes/rules/holds.ts';
 import { backoffReason, isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
@@ -17,7 +18,6 @@ import {
   isRestarting,
 } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeNameOf } from '../timeline/names.ts';
 import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../../specs/tasks/exits.ts';
 import { courseOf } from '../../lifecycle/course.ts';
 import { unreadinessOf } from '../../specs/tasks/readiness.ts';

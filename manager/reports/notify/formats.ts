@@ -1,9 +1,9 @@
 import { createHmac } from 'node:crypto';
 
+import { counted } from '../../../common/pure/text/phrases.ts';
 import { utf8Length } from '../../../common/pure/text/utf8.ts';
 import type { NotifierSpec, QueuedNotification } from '../../../proto/gen/objects.ts';
 import type { Notification, NotificationData } from '../../../proto/http/notifiers.ts';
-import { counted } from '../timeline/names.ts';
 import type { Mail, WebhookRequest } from './port.ts';
 import { clipped } from './text.ts';
 import { effectLines, groupProblems } from '../../../proto/http/problem-groups.ts';

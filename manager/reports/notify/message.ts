@@ -1,9 +1,9 @@
+import { counted } from '../../../common/pure/text/phrases.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { utf8Length } from '../../../common/pure/text/utf8.ts';
 import type { AnnouncedProblem } from '../../../proto/gen/objects.ts';
 import type { Notification, NotificationData } from '../../../proto/http/notifiers.ts';
 import { parseProblemId, problemKinds } from '../../../proto/http/problems.ts';
-import { counted } from '../timeline/names.ts';
 import { openProblems, type ProblemChanges } from './problem-tracker.ts';
 import { headlineOf } from './headline.ts';
 import { clipped } from './text.ts';

@@ -1,14 +1,14 @@
 // The state of each floating address, from the nodes' reports.
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { newFloatingReport, NodeState, type FloatingReport } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, type FloatingAddress } from '../../../proto/gen/specs.ts';
 import type { AddressNode, FloatingAddressInfo } from '../../../proto/http/addresses.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { floatingAddresses, floatingReport, mayHold } from '../../specs/nodes/floating.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
 import { missingPackage } from '../../../common/pure/host/host-formats.ts';
 

@@ -1,5 +1,6 @@
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { Table } from '../../../proto/gen/objects.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { imageVolumesOfTask, droppedVolumesOf } from '../../volumes/rules/slots.ts';
 import { servicesOfStack } from '../../stacks/rules/stack.ts';
@@ -10,7 +11,6 @@ import type { Finding, ProblemSources } from './finding.ts';
 import { isAnonymousName } from '../../../common/pure/volumes/image-volumes.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { lastPlaced } from '../../specs/tasks/succession.ts';
-import { nodeNameOf } from '../timeline/names.ts';
 
 /** How long data that a replaced task has left behind stays a problem. */
 const abandonedShownMs = 86_400_000;

@@ -2,7 +2,7 @@ import { certificateBackdateMs } from '../../../common/pure/cluster/certificate-
 import { formatRfc3339, parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import type { RouteCertificate } from '../../../proto/http/routes.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';

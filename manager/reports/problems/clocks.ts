@@ -1,6 +1,6 @@
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { agreeing } from '../../specs/nodes/clock-vote.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 const minuteMs = 60_000;

@@ -3,9 +3,9 @@ import { crashedEarly } from '../../orchestrator/restart/backoff.ts';
 import { Freshness } from '../../orchestrator/slot/freshness.ts';
 import { lastExitOf, wasInterrupted } from '../../specs/tasks/exits.ts';
 import { endedByItself, hasCrashed, mustStayUp } from '../../specs/tasks/serving.ts';
+import { taskName } from '../../specs/tasks/task-name.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { endOf, type WaitScope } from '../explain/waits.ts';
-import { taskName } from '../timeline/names.ts';
 import type { Finding } from './finding.ts';
 
 /** This many crashes are a problem, if each comes within `quietMs` of the one before. It ends after as long without one. */

@@ -1,6 +1,6 @@
 import { problemId, type ProblemKind, type ProblemSubject } from '../../../proto/http/problems.ts';
 import type { RouteCertificate } from '../../../proto/http/routes.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { FailingRoute } from '../../traffic/failing-routes.ts';

@@ -1,5 +1,5 @@
+import { nodeName } from '../../specs/nodes/names.ts';
 import { frozenContainersOf } from '../../store/node-status.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 export function frozenFindings({ view }: ProblemSources): readonly Finding[] {

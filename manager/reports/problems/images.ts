@@ -4,11 +4,11 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { holdersOfContent } from '../../backups/cluster/rules/contents.ts';
 import { nodesRunning } from '../../images/pushed/rules/image-users.ts';
 import { lostImage } from '../../images/rules/lost-image.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { previousRevision } from '../../specs/services/previous-revision.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { isDown } from '../../store/node-status.ts';
 

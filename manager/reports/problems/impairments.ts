@@ -1,8 +1,8 @@
 import { Impairment } from '../../../proto/gen/objects.ts';
 import { describeImpairment, impairmentOf } from '../../lifecycle/node-health.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { awaitsEngine } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 const checks: Readonly<Partial<Record<Impairment, string>>> = {

@@ -1,7 +1,7 @@
 import type { Machine } from '../../../proto/gen/objects.ts';
+import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 import { hasJoinedAgain, otherMachines } from '../../store/node-machines.ts';
 import { isDown } from '../../store/node-status.ts';

@@ -1,9 +1,9 @@
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { NodeState, type MemoryPressure } from '../../../proto/gen/objects.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** A service with less than this share of the node's memory does not explain a shortage. */

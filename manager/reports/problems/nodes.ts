@@ -1,9 +1,10 @@
 import { boundedWarnings } from '../../../common/pure/host/node-warnings.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
+import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import { engineMoveHint } from '../timeline/engine-outage.ts';
 import { reviveNode } from '../explain/remedies.ts';
-import { awaitReturn, bringBack, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
+import { awaitReturn, bringBack } from '../../volumes/rules/copies.ts';
 import { asksForReboot } from '../../specs/nodes/reboot.ts';
 import { hasJoinedAgain } from '../../store/node-machines.ts';
 import { shownStatus, isDown } from '../../store/node-status.ts';

@@ -6,6 +6,7 @@ import {
 } from '../../../common/pure/net/path-diagnosis.ts';
 import { faultOf } from '../../mesh/obstacles.ts';
 import { dataPathPortOf, sendsEncrypted } from '../../specs/nodes/mesh.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { nodeList, strandingPaths } from '../../specs/nodes/path-warning.ts';
 import {
   addressOf,
@@ -19,7 +20,6 @@ import {
 } from '../../specs/nodes/paths.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** Broken paths between nodes, as one problem for each node at fault. */

@@ -1,7 +1,8 @@
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
+import { nodeRefOf, nodeList } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { awaitReturn, bringBack, nodeList, nodeRefOf } from '../../volumes/rules/copies.ts';
+import { awaitReturn, bringBack } from '../../volumes/rules/copies.ts';
 import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
 import { isConnecting } from './nodes.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';

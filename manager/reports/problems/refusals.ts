@@ -1,8 +1,8 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { isProxyLimit, type ProxyLimit } from '../../../common/pure/routes/proxy-limits.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { LastingRefusal } from '../../traffic/refused-clients.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { routeSettingsOf, namedRoute } from '../../specs/routes/routes.ts';
 import { routeTitle, routeTimeoutMs } from '../../../common/pure/routes/service-routes.ts';

@@ -1,4 +1,5 @@
 import { DataPhase, ReleaseState, Table } from '../../../proto/gen/objects.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { isSettled, messageOf, progressOf } from '../../stacks/release/rules/progress.ts';
 import {
   latestRelease,
@@ -22,7 +23,6 @@ import { countsFromMs } from '../../stacks/release/rules/extensions.ts';
 import { stopsStack } from '../../stacks/rules/data-hold.ts';
 import { failureAdvice } from '../../stacks/checkpoints/rules/advice.ts';
 import { fullNodeOf, largeCheckpointBytes } from '../../stacks/checkpoints/rules/retention.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { awaitedByRelease } from '../../operations/turns.ts';
 

@@ -1,3 +1,4 @@
+import { counted, listed } from '../../../common/pure/text/phrases.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ForwardAuth } from '../../../proto/gen/specs.ts';
 import { isBeingRestarted } from '../../stacks/commands/rules/commands.ts';
@@ -15,7 +16,6 @@ import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { failuresOf, type FailingRoute, type FailureStreak } from '../../traffic/failing-routes.ts';
-import { counted, listed } from '../timeline/names.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { LoginLabel, ProbeLabel } from '../../../common/pure/labels/labels.ts';
 import { routeLabel } from '../../../common/pure/routes/route-names.ts';

@@ -1,5 +1,6 @@
 import { MoveLabel, ScaleLabel } from '../../../common/pure/labels/labels.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
+import { counted } from '../../../common/pure/text/phrases.ts';
 import {
   JobRunState,
   Table,
@@ -8,6 +9,8 @@ import {
   type ServiceLifecycle,
 } from '../../../proto/gen/objects.ts';
 import { allocationHold } from '../../allocator/allocation-hold.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
+import { taskName } from '../../specs/tasks/task-name.ts';
 import { endOf, waitScope } from '../explain/waits.ts';
 import { slotIdOf, slotName } from '../../orchestrator/slot/slot.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
@@ -18,7 +21,6 @@ import { dependenciesOf } from '../../store/dependency-label.ts';
 import { isActiveRun, isJobSpec } from '../../store/job.ts';
 import { isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
-import { counted, taskName } from '../timeline/names.ts';
 import { repeatedCrashes } from './crashes.ts';
 import { idOf, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { seeExplain, stuckTasks, suggestedChange, type StuckScope } from './stuck-tasks.ts';
@@ -31,7 +33,6 @@ import { courseOf, isParked } from '../../lifecycle/course.ts';
 import { whyKept } from '../../lifecycle/kept-database.ts';
 import { deadlines } from '../../deadlines.ts';
 import { drainObstacle } from '../explain/drain-wait.ts';
-import { nodeNameOf } from '../timeline/names.ts';
 import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { deployedStack } from '../../stacks/rules/deployed.ts';
 import { shortName } from '../../stacks/rules/stack.ts';

@@ -1,5 +1,7 @@
 import { TaskState, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
+import { taskName } from '../../specs/tasks/task-name.ts';
 import { explainService, waitingTasks, type Waiting } from '../explain/explain-service.ts';
 import { endOf, type WaitScope } from '../explain/waits.ts';
 import { stopsTasks } from '../../volumes/rules/changes.ts';
@@ -10,7 +12,6 @@ import { hasBackedOff, crashedEarly } from '../../orchestrator/restart/backoff.t
 import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, taskError, isTerminal } from '../../store/task-state.ts';
-import { nodeNameOf, taskName } from '../timeline/names.ts';
 import { volumeSubject, type Finding } from './finding.ts';
 import {
   awaitsRestart,

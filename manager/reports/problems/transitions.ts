@@ -1,8 +1,10 @@
 // A node's recovery and a drain stop many tasks at once. Each is one cause for the tasks that have not failed by themselves.
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
+import { counted } from '../../../common/pure/text/phrases.ts';
 import { RestartPhase, TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { startAdvancedAtMs } from '../../lifecycle/start-progress.ts';
+import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import { lastExitOf, wasInterrupted } from '../../specs/tasks/exits.ts';
 import { asksForReboot } from '../../specs/nodes/reboot.ts';
 import { endedByItself, isWell } from '../../specs/tasks/serving.ts';
@@ -11,9 +13,7 @@ import { awaitsEngine, isDown } from '../../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName, nodeRef } from '../../volumes/rules/copies.ts';
 import { volumeHoldOf } from '../../volumes/rules/gate.ts';
-import { counted } from '../timeline/names.ts';
 import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** A task that has not advanced for this long is a problem of its own. The node's waits for dependencies are shorter. */

@@ -8,17 +8,10 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { VolumePolicy } from '../../../proto/gen/specs.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
+import { nodeName, nodeRef, nodeRefOf } from '../../specs/nodes/names.ts';
 import { adoptionOf } from '../../volumes/rules/adoption.ts';
 import { failureCode } from '../../volumes/rules/changes.ts';
-import {
-  copiesOf,
-  homeName,
-  isReporting,
-  nodeName,
-  nodeRef,
-  nodeRefOf,
-  standingOf,
-} from '../../volumes/rules/copies.ts';
+import { copiesOf, homeName, isReporting, standingOf } from '../../volumes/rules/copies.ts';
 import { gateOf, volumeHoldOf } from '../../volumes/rules/gate.ts';
 import {
   adoptionHold,

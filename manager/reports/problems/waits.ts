@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { ProblemSubject } from '../../../proto/http/problems.ts';
 import { courseOf } from '../../lifecycle/course.ts';
 import { activitiesOf } from '../../operations/activities.ts';

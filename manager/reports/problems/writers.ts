@@ -1,6 +1,7 @@
 // Second writers of a volume, and replicas that write to separate copies of it.
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
 import { copyOn, homeName, isReporting } from '../../volumes/rules/copies.ts';
 import { firstSlotOf, isBound, usesOfTask } from '../../volumes/rules/mounts.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
@@ -20,7 +21,6 @@ import {
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeNameOf } from '../timeline/names.ts';
 import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import { candidatesOf, rivalryOf, type Candidate } from '../../volumes/rules/databases/servers.ts';
 

@@ -1,11 +1,11 @@
 import { wireGuardPort } from '../../../common/pure/net/data-plane.ts';
 import { parseIpv4 } from '../../../common/pure/net/ipv4.ts';
 import { isPublicAddress } from '../../../common/pure/net/public-address.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { dataPathPortOf, meshOf, sendsEncrypted } from '../../specs/nodes/mesh.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { addressOf } from '../../specs/nodes/paths.ts';
 import { compareText } from '../../store/order.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 

@@ -2,10 +2,10 @@ import { healthOf } from '../../lifecycle/node-health.ts';
 import { whyNeverMoved } from '../../lifecycle/overlap.ts';
 import { isRebalancing, whyUnsettled } from '../../orchestrator/rebalance/movable.ts';
 import { hasRoom } from '../../scheduler/has-room.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { serviceSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 

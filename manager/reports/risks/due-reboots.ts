@@ -1,9 +1,9 @@
 import { nameChecksum } from '../../../common/pure/text/name-checksum.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
+import { nodeRef, nodeList } from '../../specs/nodes/names.ts';
 import { nodeIs } from '../../store/node-status.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { nodeList, nodeRef } from '../../volumes/rules/copies.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 

@@ -1,8 +1,9 @@
 // Data that Shoal cannot back up, because it has no home.
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { belongsToSystem } from '../../../common/pure/volumes/system-paths.ts';
 import { MountType, type Mount } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
-import { copiesOf, nodeRef } from '../../volumes/rules/copies.ts';
+import { nodeRef } from '../../specs/nodes/names.ts';
+import { copiesOf } from '../../volumes/rules/copies.ts';
 import { isBound, usesOfTask } from '../../volumes/rules/mounts.ts';
 import { storageService } from '../../backups/rules/own-storage.ts';
 import {

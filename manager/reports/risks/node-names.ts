@@ -1,6 +1,6 @@
 import { NodeState } from '../../../proto/gen/objects.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { compareText } from '../../store/order.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { nodeSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 

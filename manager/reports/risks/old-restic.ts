@@ -1,9 +1,9 @@
 import { nameChecksum } from '../../../common/pure/text/name-checksum.ts';
 import { resticUpgrade } from '../../../common/pure/backups/restic-upgrade.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { compareText } from '../../store/order.ts';
 import { backupRepository } from '../../backups/rules/backups.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { nodesWithOldRestic } from '../../backups/rules/old-restic.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';

@@ -1,7 +1,8 @@
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { whyNotStandby } from '../../standby/placement/standby-node.ts';
-import { copyOn, homeNode, nodeName } from '../../volumes/rules/copies.ts';
+import { copyOn, homeNode } from '../../volumes/rules/copies.ts';
 import { tiedVolumes } from '../../volumes/rules/groups/group-volumes.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { needsBackup } from './backups.ts';

@@ -1,9 +1,10 @@
 import { nameChecksum } from '../../../common/pure/text/name-checksum.ts';
 import { serverOfLocation } from '../../../common/pure/backups/storage-server.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { successAtLocation } from '../../backups/rules/backup-coverage.ts';
 import { backupRepository } from '../../backups/rules/backups.ts';
-import { homeName, nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
+import { homeName } from '../../volumes/rules/copies.ts';
 import { isLoopbackHost, nodeAtHost, storageService } from '../../backups/rules/own-storage.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import type { BackupRepositoryRow } from '../../store/tables/backup-repositories.ts';

@@ -2,9 +2,10 @@
 import { AddressRanges } from '../../../common/pure/net/address-ranges.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { isGranted, isInScope, type GrantKind } from '../../../common/pure/access/stack-scope.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { portProtocolName, type ApiTokenSpec, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import {
   deployTokens,
   hostAddresses,
@@ -18,7 +19,6 @@ import {
 import { routeSettingsOf } from '../../specs/routes/routes.ts';
 import { networkBucket } from '../../store/buckets.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { serviceSubject } from '../problems/finding.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { routesOf } from '../../../common/pure/routes/service-routes.ts';

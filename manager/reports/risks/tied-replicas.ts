@@ -1,4 +1,4 @@
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import { homeName } from '../../volumes/rules/copies.ts';

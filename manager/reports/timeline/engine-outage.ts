@@ -1,11 +1,10 @@
 // What the reports say about the tasks of a node whose engine is unavailable.
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { nodeNameOf, nodeRef } from '../../specs/nodes/names.ts';
 import { awaitsEngine, shownStatus } from '../../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeNameOf } from './names.ts';
-import { nodeRef } from '../../volumes/rules/copies.ts';
 import { deadlines } from '../../deadlines.ts';
 
 /** Continues a sentence about the task. */

@@ -1,9 +1,10 @@
-import { asId } from '../../../common/pure/ids.ts';
+import { asId, shortId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
+import { taskName } from '../../specs/tasks/task-name.ts';
 import { maxSpecRevisions } from '../../store/spec-revisions.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeNameOf, shortId, taskName } from './names.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
 
 /** What is still known about a task. The name is empty if only the service is. */

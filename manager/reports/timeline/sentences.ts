@@ -5,10 +5,10 @@ import {
   type Reading,
 } from '../../../common/pure/cluster/reason-formats.ts';
 import { tryParseJson } from '../../../common/pure/text/json.ts';
+import { listed } from '../../../common/pure/text/phrases.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { codedSentences, leftOut, type Sentence } from './codes.ts';
 import type { History } from './history.ts';
-import { listed } from './names.ts';
 import { splitVolumeDetail } from './reasons.ts';
 import type { TimelineRecord } from './records.ts';
 

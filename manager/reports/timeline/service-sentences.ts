@@ -1,12 +1,12 @@
 // The sentences about a service's spec, its rolling update and what it waits for.
 import { waitPredicate } from '../../../common/pure/cluster/older-texts.ts';
 import { readReason, type FormOf } from '../../../common/pure/cluster/reason-formats.ts';
+import { counted, listed } from '../../../common/pure/text/phrases.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { leftOut, type Sentence } from './codes.ts';
 import { writesServiceSpec, type History } from './history.ts';
-import { counted, listed } from './names.ts';
 import { resumes, unchanged } from './reasons.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
 import { isSameSpec, serviceChanges } from './spec-changes.ts';

@@ -1,6 +1,7 @@
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { filesLabel } from '../../../common/pure/labels/labels.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import {
   encodeServiceSpec,
   nodeAvailabilityName,
@@ -9,7 +10,6 @@ import {
   type NodeSpec,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
 import { compareText } from '../../store/order.ts';
 import { replicasUnder } from '../../store/replicas.ts';

@@ -1,12 +1,12 @@
 // The sentences about tasks: the steps of controllers, and the reports of nodes.
 import { waitPredicate, withoutTaskPrefix } from '../../../common/pure/cluster/older-texts.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { counted, listed } from '../../../common/pure/text/phrases.ts';
 import { Table, TaskState } from '../../../proto/gen/objects.ts';
 import { compareText } from '../../store/order.ts';
 import { isPlaced, isTerminal, isUp } from '../../store/task-state.ts';
 import type { EntryCode, Sentence } from './codes.ts';
 import type { History } from './history.ts';
-import { counted, listed } from './names.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
 import { awaitsRestart } from '../../specs/tasks/exits.ts';
 import { incidentKeys } from '../../store/tables/incidents.ts';

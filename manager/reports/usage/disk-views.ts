@@ -2,10 +2,10 @@ import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { DisksReport } from '../../../proto/gen/usage.ts';
 import type { DiskUse } from '../../../proto/http/disks.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { keptCheckpoints } from '../../stacks/rules/stack.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 
 /** Less is not worth a command. */
 const remedyBytesMin = 2 ** 20;

@@ -16,7 +16,7 @@ import type { History, HostsUse } from '../../../proto/http/history.ts';
 import type { TimelineReport } from '../../../proto/http/timeline.ts';
 import type { MissingNode } from '../../../proto/http/usage.ts';
 import { type HistoryReportsClient, historyReportsClient } from '../../../proto/rpc/usage.ts';
-import { nodeName } from '../timeline/names.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
 import { findService } from '../../controlapi/services/service.ts';

@@ -15,6 +15,7 @@ import {
 import type { ClusterUsage, MissingNode, NodeUsage, Usage } from '../../../proto/http/usage.ts';
 import type { DisksUse } from '../../../proto/http/disks.ts';
 import { diskReportsClient, usageReportsClient } from '../../../proto/rpc/usage.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
@@ -23,7 +24,6 @@ import { findNode } from '../../controlapi/nodes/node.ts';
 import { findService } from '../../controlapi/services/service.ts';
 import type { SubmitParts } from '../../proposer/submit.ts';
 import { viewFor } from '../../access/scope/scoped-view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { diskViews } from './disk-views.ts';
 
 /** A node's figures, or the reason why it has none. */

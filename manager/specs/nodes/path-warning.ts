@@ -1,5 +1,5 @@
 import { addressRealm } from '../../../common/pure/net/path-diagnosis.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';

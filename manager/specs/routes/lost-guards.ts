@@ -1,3 +1,4 @@
+import { listed } from '../../../common/pure/text/phrases.ts';
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { canonicalHeader, usualIdentityHeaders } from '../../../common/pure/routes/header-names.ts';
 import { routesOf } from '../../../common/pure/routes/service-routes.ts';
@@ -52,7 +53,7 @@ export function lostGuardsText(before: HttpRoute, after: HttpRoute): string | un
   const headers = lostIdentityHeaders(before, after);
   if (headers.length > 0) lost.push(`the protection against a forged ${headers.join(' or ')}`);
   if (lost.length === 0) return undefined;
-  return `removes ${listOf(lost)} from ${addressOf(before, after)}`;
+  return `removes ${listed(lost)} from ${addressOf(before, after)}`;
 }
 
 /** True if `after` lacks a password, a login or an allow list of `before`. */
@@ -84,13 +85,9 @@ export function successions(from?: ServiceSpec, to?: ServiceSpec): Succession[] 
 export function keptGuardNames(restored: ServiceSpec, kept: ServiceSpec): string[] {
   const names = successionsByAddress(routesOf(restored), routesOf(kept)).flatMap(([was, is]) => {
     const guards = differingGuards(is, was).map(({ name }) => name);
-    return guards.length === 0 ? [] : `the ${listOf(guards)} of ${addressOf(was, is)}`;
+    return guards.length === 0 ? [] : `the ${listed(guards)} of ${addressOf(was, is)}`;
   });
   return [...new Set(names)];
-}
-
-function listOf(words: readonly string[]): string {
-  return [words.slice(0, -1).join(', '), words.at(-1)].filter(Boolean).join(' and ');
 }
 
 function addressOf(before: HttpRoute, after: HttpRoute): string {

@@ -4,7 +4,7 @@ import { unsavedAdvice } from '../../../common/pure/volumes/data-advice.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { deadlines } from '../../deadlines.ts';
-import { nodeNameOf } from '../../reports/timeline/names.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
 import { jobsByNode } from './take-checkpoint.ts';
 import type { Nodes } from '../plan/local-images.ts';
 import { withRefusal } from './plan-checkpoint.ts';

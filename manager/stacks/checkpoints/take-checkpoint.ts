@@ -11,8 +11,8 @@ import {
 } from '../../backups/repository/node-client.ts';
 import type { NodeJobParts } from '../../backups/repository/node-jobs.ts';
 import { naming } from '../../leader/node-step.ts';
-import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { storedUnsaved } from '../../backups/rules/unsaved-data.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
 
 type Wanted = CheckpointJob & Partial<Pick<Checkpoint, 'isNeeded'>>;
 

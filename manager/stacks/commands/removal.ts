@@ -1,3 +1,4 @@
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import type { VolumeApi } from '../../../proto/ports/volume-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
@@ -6,7 +7,8 @@ import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newStackMemory, newStackReleases, Table } from '../../../proto/gen/objects.ts';
 import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
-import { copiesOf, homeNode, nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
+import { copiesOf, homeNode } from '../../volumes/rules/copies.ts';
 import { usesOfTask } from '../../volumes/rules/mounts.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
@@ -56,7 +58,6 @@ import { endMaintenance } from '../../routes/maintenance.ts';
 import { maintenanceOf } from '../../specs/routes/routes.ts';
 import { restrictsAccess, routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { newLogins } from '../../specs/routes/forward-auth.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 
 const taskPollMs = 100;
 const renewalMs = 10_000;

@@ -10,7 +10,7 @@ import { putJob, readJob } from '../../orchestrator/job/runs.ts';
 import { putDesired, readDesired } from '../../orchestrator/slot/drafts.ts';
 import { submitAnyway, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { deadlines } from '../../deadlines.ts';
-import { nodeNameOf } from '../../reports/timeline/names.ts';
+import { nodeNameOf } from '../../specs/nodes/names.ts';
 import { reportedCode } from '../../specs/tasks/task-code.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isOver, isPlaced, taskError } from '../../store/task-state.ts';

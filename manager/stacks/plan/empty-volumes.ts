@@ -4,10 +4,11 @@ import { containerPathOf, volumeNameAt } from '../../../common/pure/volumes/imag
 import { Table, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { EmptyVolume, PlannedPath } from '../../../proto/http/stacks.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { adoptionOf } from '../../volumes/rules/adoption.ts';
 import { backupRepository } from '../../backups/rules/backups.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
-import { copyOn, homeNode, isReporting, nodeName } from '../../volumes/rules/copies.ts';
+import { copyOn, homeNode, isReporting } from '../../volumes/rules/copies.ts';
 import { mainSlotOf, needsHome, usesOfNextTask } from '../../volumes/rules/mounts.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { disposablePaths } from '../../volumes/rules/slots.ts';

@@ -3,6 +3,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { PlannedGroup, PlanNote } from '../../../proto/http/stacks.ts';
 import { whyStopsFirst } from '../../orchestrator/move/drain-order.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { shortName, stackOf } from '../rules/stack.ts';
 import type { TrialOutcome } from './rules/trial.ts';
 import { roomFacts } from '../../scheduler/fit-together.ts';
@@ -10,7 +11,6 @@ import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import { homeKey } from '../../store/tables/volumes.ts';
 import { followersOf, type Follower } from '../../volumes/placement/group-decider.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import type { Member } from '../../volumes/rules/groups/group-member.ts';
 import {
   placeOfGroup,

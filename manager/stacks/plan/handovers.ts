@@ -1,4 +1,5 @@
 import { attempt, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { UpdateOrder, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isLive } from '../../store/task-state.ts';
 import { asId } from '../../../common/pure/ids.ts';
@@ -17,7 +18,6 @@ import {
   type WantedService,
 } from './service.ts';
 import { heirsOf } from './routes.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { settingsOf } from '../../orchestrator/update/update-config.ts';
 import { routeClaims } from '../../specs/routes/routes.ts';
 import { stopsFirst } from '../../volumes/rules/mounts.ts';

@@ -1,4 +1,5 @@
 // Puts the links of a request into the specs.
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import {
   LinkRole,
   newGroupLink,
@@ -16,7 +17,6 @@ import { serviceNamed } from '../../controlapi/services/service.ts';
 import type { PlanDraft } from './draft.ts';
 import { shortName } from '../rules/stack.ts';
 import { sharedServices } from '../../specs/services/shares.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { proxiesAskedFor } from '../../../common/pure/stacks/proxy-marks.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 

@@ -8,7 +8,8 @@ import {
   newReadOriginRequest,
 } from '../../../proto/gen/images.ts';
 import { imageOriginsClient, nodeImagesClient } from '../../../proto/rpc/images.ts';
-import { isReporting, nodeName } from '../../volumes/rules/copies.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
+import { isReporting } from '../../volumes/rules/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { deadlines } from '../../deadlines.ts';

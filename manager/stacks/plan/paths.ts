@@ -1,10 +1,10 @@
 // The absolute paths that a release begins to mount: what the plan says about them, and the homes that keep its word.
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { PlannedPath, StackPlan } from '../../../proto/http/stacks.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { readVolume, setHome } from '../../volumes/rules/changes.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { needsHome, usesOfSpec } from '../../volumes/rules/mounts.ts';
 import { cleanPath, isHostPath } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';

@@ -1,5 +1,5 @@
 // What a plan says about the hosts that services share, or pass to each other.
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { isKeptRoute } from '../../specs/routes/kept-guards.ts';
 import { probeOf } from '../../specs/routes/route-probe.ts';
 import { commonHosts, servedRoutes } from '../../specs/routes/routes.ts';

@@ -1,8 +1,8 @@
 // What a plan says about standbys.
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { standbyLabel } from '../../../common/pure/labels/labels.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { PlannedStandby } from '../../../proto/http/standbys.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';

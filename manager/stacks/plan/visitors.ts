@@ -1,4 +1,5 @@
 import { routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeList } from '../../specs/nodes/path-warning.ts';
@@ -7,7 +8,6 @@ import { portWarning } from '../../specs/ports/port-warning.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './service.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { maintenanceOf } from '../../specs/routes/routes.ts';
 
 /** Warns about requests that will fail although the deploy succeeds. */

@@ -1,7 +1,7 @@
 // The change sets that remove an expired preview. From the first to the last, the stack accepts no request.
 import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { newStackMemory, Table, type Preview } from '../../../proto/gen/objects.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { Write } from '../../leader/leader-writer.ts';
 import { onStack, rulingOn } from '../../operations/ruling.ts';
 import { expiryMsOf, isVisiblePreview } from './rules/previews.ts';

@@ -3,6 +3,7 @@ import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { isRouteLabel } from '../../../common/pure/routes/route-names.ts';
 import { changedNothing } from '../../../common/pure/stacks/unchanged-cause.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import {
   Facet,
   ReleaseState,
@@ -11,7 +12,6 @@ import {
   type ReleaseFault,
 } from '../../../proto/gen/objects.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { secretReads } from '../../controlapi/secrets/secret.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';
 import { guardRoute } from '../../controlapi/services/route.ts';

@@ -1,5 +1,6 @@
 // Gathers the evidence about the routes of a released stack. An update watches only its own route, and only its visitors.
 import { ProbeLabel } from '../../../common/pure/labels/labels.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import {
   newProbedRoute,
   PartAction,
@@ -7,7 +8,6 @@ import {
   type Release,
 } from '../../../proto/gen/objects.ts';
 import type { HttpRoute } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { mayMigrate } from '../../lifecycle/tie.ts';
 import { isWanted } from '../../orchestrator/slot/slot.ts';
 import type { Inquiry } from '../../orchestrator/verdict/disturbances.ts';

@@ -3,6 +3,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { actorName } from '../../../common/ports/identity.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
@@ -25,7 +26,6 @@ import {
   newDataHold,
 } from '../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { conditionOf } from './rules/condition.ts';
 import { volumesOfStack } from '../data/rules/stack-volumes.ts';
 import {

@@ -2,6 +2,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { nextReplacedId } from '../../../common/pure/backups/replaced-content.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import {
   DataPhase,
@@ -12,7 +13,6 @@ import {
   type DataRollback,
   type Release,
 } from '../../../proto/gen/objects.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { RollbackRequest, StackPlan } from '../../../proto/http/stacks.ts';
 import { defaultCheckpoint, failuresBefore } from '../checkpoints/rules/retention.ts';
 import {

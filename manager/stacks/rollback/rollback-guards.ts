@@ -1,7 +1,7 @@
 // A rollback that a user asks for keeps the present guards and their login services, unless the user accepts the earlier ones.
 import { routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { Table, type Release } from '../../../proto/gen/objects.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { openingCommand } from '../release/rules/guards.ts';
 import { dependenciesOf, isPartOfGuard } from './rules/kept-logins.ts';
 import { withGuardsOf } from '../../specs/routes/kept-guards.ts';

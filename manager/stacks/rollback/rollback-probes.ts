@@ -1,11 +1,11 @@
 import { routesOf, routeTitle } from '../../../common/pure/routes/service-routes.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import {
   newProbedRoute,
   PartAction,
   type ProbedRoute,
   type Release,
 } from '../../../proto/gen/objects.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { RouteProbe } from '../../../proto/gen/routes.ts';
 import { isGoodStatus, probeOf } from '../../specs/routes/route-probe.ts';
 import type { ServiceRow } from '../../store/rows.ts';

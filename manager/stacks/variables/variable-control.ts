@@ -3,8 +3,8 @@ import { invalid } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { checkVariables, isSetName } from '../../../common/pure/stacks/variables.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { newVariableSet, newVariableSetSpec, Table } from '../../../proto/gen/objects.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import type {
   StackVariables,
   VariableChange,

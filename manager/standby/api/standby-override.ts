@@ -4,11 +4,12 @@ import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
-import { homeName, isReporting, nodeName, nodeRef } from '../../volumes/rules/copies.ts';
+import { homeName, isReporting } from '../../volumes/rules/copies.ts';
 import {
   activeStandby,
   liveReports,

@@ -1,10 +1,11 @@
 // Describes changes of standbys, for the plan of a release and for `shoal volume standby`.
 import { Table } from '../../../proto/gen/objects.ts';
 import type { PlannedStandby } from '../../../proto/http/standbys.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { keptCheckpoints } from '../../stacks/rules/stack.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { homeName, nodeName } from '../../volumes/rules/copies.ts';
+import { homeName } from '../../volumes/rules/copies.ts';
 import { tiedVolumes } from '../../volumes/rules/groups/group-volumes.ts';
 import { rowAt, type PairOffer } from '../rules/begin.ts';
 import { standbyName } from '../rules/pairs.ts';

@@ -5,9 +5,9 @@ import type {
   VolumeCopyInfo,
   VolumeStandbyInfo,
 } from '../../../proto/http/volumes.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 import { pairFigures, type LeftCopy } from '../rules/figures.ts';
 import { standbyName } from '../rules/pairs.ts';
 import { shownStandbyState } from '../rules/state.ts';

@@ -1,10 +1,10 @@
 // Says why nodes cannot hold a copy of a pair.
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { nodeMatcher } from '../../specs/nodes/constraint.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { nodeName } from '../../volumes/rules/copies.ts';
 
 const reasonsShownMax = 5;
 

@@ -6,6 +6,7 @@ import { readNode } from '../../orchestrator/slot/drafts.ts';
 import { occupancyOf, refusalsOf } from '../../reports/explain/trial.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { demandOf } from '../../scheduler/place-group.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { Draft } from '../../store/decider.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -17,7 +18,7 @@ import {
   readVolume,
   begunOperation,
 } from '../../volumes/rules/changes.ts';
-import { homeName, homeNode, isReporting, nodeName } from '../../volumes/rules/copies.ts';
+import { homeName, homeNode, isReporting } from '../../volumes/rules/copies.ts';
 import { usersOf } from '../../volumes/rules/groups/group-volumes.ts';
 import { keepsVolumes } from '../../volumes/rules/holds.ts';
 import { liveReports, standbyName, standbyNode } from '../rules/pairs.ts';

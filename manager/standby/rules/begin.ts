@@ -12,12 +12,13 @@ import {
   type VolumeOperation,
   type VolumeStandby,
 } from '../../../proto/gen/objects.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { createOp, homeOf, readBucket, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { putHome, putOperation, readVolume } from '../../volumes/rules/changes.ts';
-import { copyOn, nodeName } from '../../volumes/rules/copies.ts';
+import { copyOn } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { checkOfNew } from './trust.ts';
 import type { Sizes } from './wanted.ts';

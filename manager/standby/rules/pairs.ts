@@ -6,10 +6,11 @@ import {
   type PairReport,
   type VolumeStandby,
 } from '../../../proto/gen/objects.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { homeNode, nodeName } from '../../volumes/rules/copies.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
 import { tiedVolumes } from '../../volumes/rules/groups/group-volumes.ts';
 import { nodeIs } from '../../store/node-status.ts';
 

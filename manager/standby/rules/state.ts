@@ -1,10 +1,11 @@
 // The state of a pair in words, from its row and the reports of its two nodes.
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { StandbyPhase, type PairReport } from '../../../proto/gen/objects.ts';
+import { nodeRefOf } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { homeName, homeNode, nodeRefOf } from '../../volumes/rules/copies.ts';
+import { homeName, homeNode } from '../../volumes/rules/copies.ts';
 import { isDifferent, whyUntrusted } from './trust.ts';
 import { isInSync, liveReports, standbyGroup, standbyName, standbyNode } from './pairs.ts';
 import { nodeIs } from '../../store/node-status.ts';

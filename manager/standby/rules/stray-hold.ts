@@ -1,9 +1,10 @@
 import { limits } from '../../../common/pure/limits.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
+import { nodeName, nodeRef, nodeRefOf } from '../../specs/nodes/names.ts';
 import { clusterRestore } from '../../store/cluster-restore.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { homeName, nodeName, nodeRef, nodeRefOf } from '../../volumes/rules/copies.ts';
+import { homeName } from '../../volumes/rules/copies.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import type { VolumeHold } from '../../volumes/rules/volume-hold.ts';

@@ -7,6 +7,7 @@ import {
   type VolumeStandby,
 } from '../../../proto/gen/objects.ts';
 import { PairChange, type ChangePairsRequest } from '../../../proto/gen/standby.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { Draft } from '../../store/decider.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -17,7 +18,7 @@ import {
   putHome,
   readVolume,
 } from '../../volumes/rules/changes.ts';
-import { homeNode, nodeName } from '../../volumes/rules/copies.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { activeStandby, standbyGroup, standbyNode } from './pairs.ts';
 import { givenUpMax } from './stray.ts';

@@ -1,9 +1,10 @@
 // Whether the standby's copy can be believed to equal the home's. DRBD's own word is not enough for that.
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { newStandbyCheck, type StandbyCheck } from '../../../proto/gen/objects.ts';
+import { nodeRefOf } from '../../specs/nodes/names.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { homeName, nodeRefOf } from '../../volumes/rules/copies.ts';
+import { homeName } from '../../volumes/rules/copies.ts';
 import { standbyName } from './pairs.ts';
 
 export interface Obstacle {

@@ -5,6 +5,7 @@ import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
 import { beginSeries } from '../../backups/rules/backups.ts';
+import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import {
   activeOperation,
   failOperation,
@@ -12,7 +13,7 @@ import {
   withHomeFields,
   volumesOfOperation,
 } from '../rules/changes.ts';
-import { copyOn, nodeName, nodeRef } from '../rules/copies.ts';
+import { copyOn } from '../rules/copies.ts';
 import { isBound } from '../rules/mounts.ts';
 import { describeVolume, isHostPath } from '../rules/policy.ts';
 import { getsShippedFiles, holdsOnlyShipped } from '../rules/shipped-copies.ts';

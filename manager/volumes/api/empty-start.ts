@@ -2,7 +2,8 @@
 import { refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { lacksData } from '../../../common/pure/volumes/vanished-data.ts';
-import { homeNode, isReporting, nodeRefOf } from '../rules/copies.ts';
+import { nodeRefOf } from '../../specs/nodes/names.ts';
+import { homeNode, isReporting } from '../rules/copies.ts';
 import { askNodes, type VolumeParts } from './survey.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';

@@ -18,7 +18,8 @@ import type {
   VolumeHomeInfo,
   VolumeOperationInfo,
 } from '../../../proto/http/volumes.ts';
-import { copyOn, homeName, homeNode, nodeName, standingOf } from '../rules/copies.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
+import { copyOn, homeName, homeNode, standingOf } from '../rules/copies.ts';
 import { isMovedAway } from '../rules/holds.ts';
 import { usesOfTask, type VolumeUse } from '../rules/mounts.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../rules/users.ts';

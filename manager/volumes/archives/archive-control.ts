@@ -12,8 +12,8 @@ import type {
   ImportQuery,
   VolumeImport,
 } from '../../../proto/http/volume-archives.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { putOperation, setHome } from '../rules/changes.ts';
-import { nodeName } from '../rules/copies.ts';
 import { tasksMounting, volumeRow } from '../rules/users.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';

@@ -4,17 +4,10 @@ import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { ExportQuery, ImportQuery } from '../../../proto/http/volume-archives.ts';
+import { nodeName, nodeRefOf } from '../../specs/nodes/names.ts';
 import { adoptionOf } from '../rules/adoption.ts';
 import { activeOperation } from '../rules/changes.ts';
-import {
-  copiesOf,
-  copyOn,
-  homeName,
-  homeNode,
-  isReporting,
-  nodeName,
-  nodeRefOf,
-} from '../rules/copies.ts';
+import { copiesOf, copyOn, homeName, homeNode, isReporting } from '../rules/copies.ts';
 import { seedRefusal } from '../rules/file-trees.ts';
 import { adoptionHold, holdText, lostHomeHold, vanishedHold } from '../rules/holds.ts';
 import { isBound } from '../rules/mounts.ts';

@@ -7,15 +7,14 @@ import { asId } from '../../../common/pure/ids.ts';
 import { MoveHandler } from '../../../proto/streams/move-channel.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { newMoveEndRequest } from '../../../proto/gen/moves.ts';
+import { nodeName, nodeNameOf } from '../../specs/nodes/names.ts';
 import { activeOperation, stopsTasks } from '../rules/changes.ts';
-import { nodeName } from '../rules/copies.ts';
 import { describeVolume, isHostPath } from '../rules/policy.ts';
 import { volumeRow } from '../rules/users.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { openMoveStream, runPass, type MovePair, type MoveStream } from './move-streams.ts';
 import type { OperationRun, OperationRunner } from '../operation.ts';
-import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { runStep } from '../../leader/node-step.ts';
 
 const livePassesMax = 3;

@@ -5,13 +5,14 @@ import { asId } from '../../../common/pure/ids.ts';
 import { VolumeOperationKind, newVolumeOperation } from '../../../proto/gen/objects.ts';
 import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
 import { refuserOf } from '../../operations/ruling.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import {
   activeOperation,
   beginOperation,
   readVolume,
   volumesOfOperation,
 } from '../rules/changes.ts';
-import { copiesOf, copyOn, homeName, homeNode, isReporting, nodeName } from '../rules/copies.ts';
+import { copiesOf, copyOn, homeName, homeNode, isReporting } from '../rules/copies.ts';
 import { cleanPath, describeVolume, isHostPath } from '../rules/policy.ts';
 import { volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';

@@ -1,6 +1,7 @@
 import { Table } from '../../../proto/gen/objects.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { activeOperation } from '../rules/changes.ts';
-import { copyOn, nodeName, standingOf } from '../rules/copies.ts';
+import { copyOn, standingOf } from '../rules/copies.ts';
 import { slotsBoundTo, type SlotUses } from '../rules/users.ts';
 import { demandOf } from '../../scheduler/place-group.ts';
 import { compareText } from '../../store/order.ts';

@@ -1,6 +1,7 @@
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { VolumeOperationKind, VolumeOperationState, Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import {
   activeOperation,
   beginOperation,
@@ -8,7 +9,7 @@ import {
   readVolume,
   stopsTasks,
 } from '../rules/changes.ts';
-import { homeNode, isReporting, nodeName } from '../rules/copies.ts';
+import { homeNode, isReporting } from '../rules/copies.ts';
 import { isStranded, keepsVolumes } from '../rules/holds.ts';
 import { volumeGroup, slotsBoundTo } from '../rules/users.ts';
 import { isExcludedBy } from '../../lifecycle/fitness.ts';

@@ -2,6 +2,7 @@
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { readNode } from '../../orchestrator/slot/drafts.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import { noDecision, type DecideTime, type Decision } from '../../store/decider.ts';
 import { isStopped } from '../../store/replicas.ts';
@@ -9,7 +10,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { activeOperation, readVolume, setHome } from '../rules/changes.ts';
-import { copyOn, homeNode, nodeName } from '../rules/copies.ts';
+import { copyOn, homeNode } from '../rules/copies.ts';
 import { tiedVolumes, usersOf } from '../rules/groups/group-volumes.ts';
 import { keepsVolumes } from '../rules/holds.ts';
 import { mayFailOver } from '../rules/shipped-copies.ts';

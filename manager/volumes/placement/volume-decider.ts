@@ -3,6 +3,7 @@ import { isAnonymousName } from '../../../common/pure/volumes/image-volumes.ts';
 import { olderMachineId } from '../../../common/pure/cluster/machine-verdict.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState, VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { adoptionOf, newerCopy } from '../rules/adoption.ts';
 import { beginSeries } from '../../backups/rules/backups.ts';
 import {
@@ -13,7 +14,7 @@ import {
   setHome,
   begunOperation,
 } from '../rules/changes.ts';
-import { copyOn, homeNode, isReporting, nodeName } from '../rules/copies.ts';
+import { copyOn, homeNode, isReporting } from '../rules/copies.ts';
 import { mayHaveHomes, needsHome, usesOfTask } from '../rules/mounts.ts';
 import { isHostPath } from '../rules/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../rules/users.ts';

@@ -1,17 +1,10 @@
 import { CopyState, type CopyRecord } from '../../../proto/gen/objects.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import {
-  copiesOf,
-  copyOn,
-  homeName,
-  homeNode,
-  isReporting,
-  nodeName,
-  type ReportedCopy,
-} from './copies.ts';
+import { copiesOf, copyOn, homeName, homeNode, isReporting, type ReportedCopy } from './copies.ts';
 import { needsHome, usesOfTask } from './mounts.ts';
 import { isHostPath } from './policy.ts';
 import { possibleUsers } from './users.ts';

@@ -11,12 +11,13 @@ import {
   type VolumeOperation,
   Table,
 } from '../../../proto/gen/objects.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { holderId } from '../../store/node-machines.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { copiesOf, copyOn, nodeName } from './copies.ts';
+import { copiesOf, copyOn } from './copies.ts';
 import { volumeGroup, volumeRow } from './users.ts';
 import { operationErrorCode } from '../../../common/pure/cluster/older-texts.ts';
 

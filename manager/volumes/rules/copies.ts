@@ -1,7 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { CopyState, Table, type VolumeCopy } from '../../../proto/gen/objects.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -54,33 +53,6 @@ export function standingOf(
   return record.state === CopyState.copySealed || hasFailedOver ? 'stale' : 'diverged';
 }
 
-/** The name that `node ls` shows. A node that has never connected has only its id. */
-export function nodeName({ id, spec, status }: NodeRow): string {
-  return (status.description?.hostname ?? '') || spec.name || id;
-}
-
-/** The nodes that a command may mean by `name`. */
-export function nodesNamed(view: StoreView, name: string): readonly NodeRow[] {
-  return view
-    .nodes()
-    .filter(
-      ({ spec, status }) => spec.name === name || (status.description?.hostname ?? '') === name,
-    );
-}
-
-/** The node as an argument of a command: its name, or its id if that name is shared or would need quotes. */
-export function nodeRef(view: StoreView, node: NodeRow): string {
-  const name = nodeName(node);
-  const isPlain = shellQuote(name) === name && !name.startsWith('-');
-  return isPlain && nodesNamed(view, name).every(({ id }) => id === node.id) ? name : node.id;
-}
-
-/** Like `nodeRef`, with the placeholder `NODE` for a node that is unknown or was removed. */
-export function nodeRefOf(view: StoreView, id: string | undefined): string {
-  const node = view.node(asId<'node'>(id ?? ''));
-  return node === undefined ? 'NODE' : nodeRef(view, node);
-}
-
 /** The first remedy for a node without a session. Only that node knows of a cause such as a wrong clock. */
 export function bringBack(name: string): string {
   return `bring back ${name} (if it runs, "shoal status" there says why it cannot connect)`;
@@ -95,9 +67,4 @@ export function homeName(view: StoreView, volume: VolumeRow): string {
 /** The remedy for a suspect node, which must advise nothing that cannot be undone. */
 export function awaitReturn(name: string): string {
   return `wait half a minute, because ${name} may only have paused`;
-}
-
-/** The sorted names of nodes, shortened for a sentence. */
-export function nodeList(nodes: readonly NodeRow[]): string {
-  return shortList(nodes.map(nodeName).toSorted());
 }

@@ -10,6 +10,7 @@ import {
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { nodeName, nodeRef, nodeRefOf } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -23,9 +24,6 @@ import {
   homeName,
   homeNode,
   isReporting,
-  nodeName,
-  nodeRef,
-  nodeRefOf,
   standingOf,
 } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';

@@ -3,17 +3,10 @@ import { asId } from '../../../common/pure/ids.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../specs/nodes/constraint.ts';
+import { nodeName, nodesNamed, nodeRefOf } from '../../specs/nodes/names.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import {
-  bringBack,
-  copiesOf,
-  isReporting,
-  nodeName,
-  nodeRefOf,
-  nodesNamed,
-  standingOf,
-} from './copies.ts';
+import { bringBack, copiesOf, isReporting, standingOf } from './copies.ts';
 import { isHostPath } from './policy.ts';
 import { strayImages } from '../../standby/rules/stray.ts';
 import { slotsBoundTo } from './users.ts';

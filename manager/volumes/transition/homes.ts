@@ -1,6 +1,7 @@
 // Whether a service can run where its data is.
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
-import { homeName, homeNode, nodeRefOf } from '../rules/copies.ts';
+import { nodeNameOf, nodeRefOf } from '../../specs/nodes/names.ts';
+import { homeName, homeNode } from '../rules/copies.ts';
 import {
   firstSlotOf,
   isBound,
@@ -12,7 +13,6 @@ import {
 } from '../rules/mounts.ts';
 import { describeVolume } from '../rules/policy.ts';
 import { volumeRow } from '../rules/users.ts';
-import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { isLive, isPlaced, isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import {

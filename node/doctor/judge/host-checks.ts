@@ -2,13 +2,13 @@
 import { hostPackage, oldPackages, versionIn } from '../../../common/pure/host/host-programs.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { snapEngine } from '../../../common/pure/docker/snap-engine.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import type {
   DataPlaneFacts,
   DiskFacts,
   FirewallFacts,
   HostFacts,
 } from '../../../proto/gen/diagnosis.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import {
   eachNode,
   fail,

@@ -1,5 +1,5 @@
 // The check of the engines' image stores. Pushed images move between the two kinds.
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { eachNode, localOnly, onCluster, type Finding, type Observation } from './observation.ts';
 
 export function describeImageStores({ nodes }: Observation): string {

@@ -1,6 +1,6 @@
 // Tells NAT from a firewall. A node accepts VXLAN only from its peers' data path addresses, so no firewall rule repairs a translated path.
 import { addressRealm, natRemedy } from '../../../common/pure/net/path-diagnosis.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { fail, type NodeObservation, type Verdict } from './observation.ts';
 
 /** True for one private and one public IPv4 address. */

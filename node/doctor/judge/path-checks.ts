@@ -1,7 +1,7 @@
 // The checks of the paths between nodes. A finding belongs to the receiver and names the senders.
 import { peerPort, tunnelDevice } from '../../../common/pure/net/data-plane.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { newProbeArrival, type ProbeArrival } from '../../../proto/gen/diagnosis.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import { isMixed, natVerdict } from './nat.ts';
 import {
   eachNode,

@@ -1,8 +1,8 @@
 // The checks of containers' own traffic. A finding belongs to the node on which the probes were lost.
 import { dnsPort, routedBridgePrefix, tunnelDevice } from '../../../common/pure/net/data-plane.ts';
 import { keepRuleAdvice } from '../../../common/pure/net/input-rules.ts';
+import { shortList } from '../../../common/pure/text/phrases.ts';
 import { TraceStage, type TrafficProbe } from '../../../proto/gen/diagnosis.ts';
-import { shortList } from '../../../proto/http/doctor-report.ts';
 import {
   fail,
   localOnly,

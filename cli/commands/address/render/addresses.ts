@@ -1,5 +1,5 @@
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import type { AddressNode, FloatingAddressInfo } from '../../../../proto/http/addresses.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import { renderList } from '../../../render/format.ts';
 
 /** Such as `10.0.0.50 on web1 (standby: web2, web3)`. */

@@ -1,5 +1,5 @@
 import { BackupLabel } from '../../../../common/pure/labels/labels.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import type { DefaultSchedule, ScheduledVolume } from '../../../../proto/http/volume-backups.ts';
 import { printableLines } from '../../../render/text.ts';
 

@@ -1,5 +1,5 @@
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type {
   NodeVerdict,
   ServiceExplanation,

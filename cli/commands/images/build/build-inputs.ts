@@ -1,7 +1,7 @@
 // Hashes what a build is made from, so that two clones of a project get the same key.
 import { isShoalError } from '../../../../common/pure/errors.ts';
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import type { TarEntry } from '../../../../common/run/image-archive/tar.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import { mayCopy } from '../../../compose/build/dockerfile.ts';
 import {
   basesOf,

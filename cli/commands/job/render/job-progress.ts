@@ -1,7 +1,7 @@
+import { shortId } from '../../../../common/pure/ids.ts';
 import type { Job } from '../../../../proto/http/jobs.ts';
 import { countSlots, tasksOfRun } from './jobs.ts';
 import { reportedSlotsMax, type Verdict } from '../../service/render/progress.ts';
-import { shortId } from '../../../render/text.ts';
 import type { TaskView } from '../../../render/views.ts';
 
 export interface RunObservation {

@@ -1,8 +1,9 @@
+import { shortId } from '../../../../common/pure/ids.ts';
 import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import type { Job } from '../../../../proto/http/jobs.ts';
 import { humanAgo, humanDuration } from '../../../render/age.ts';
 import { renderList } from '../../../render/format.ts';
-import { compareNatural, shortId } from '../../../render/text.ts';
+import { compareNatural } from '../../../render/text.ts';
 import type { TaskView } from '../../../render/views.ts';
 
 const replacementMs = 5000;

@@ -1,8 +1,9 @@
+import { shortId } from '../../../../common/pure/ids.ts';
 import type { Network } from '../../../../proto/http/docker-objects.ts';
 import type { Sparse } from '../../../../proto/http/sparse.ts';
 import { formatListing, isPlainTable, type Row } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';
-import { compareNatural, shortId, sortedPairs } from '../../../render/text.ts';
+import { compareNatural, sortedPairs } from '../../../render/text.ts';
 
 const headers = {
   ID: 'NETWORK ID',

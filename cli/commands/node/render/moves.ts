@@ -1,3 +1,4 @@
+import { counted } from '../../../../common/pure/text/phrases.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../../proto/http/moves.ts';
 import type { DrainedVolume } from '../../../../proto/http/volumes.ts';
 import { printableLines } from '../../../render/text.ts';
@@ -65,9 +66,4 @@ export function drainProgress(task: DrainedTask): string {
   const node = Replacement.Node === '' ? '' : ` on ${Replacement.Node}`;
   const error = Replacement.Error === '' ? '' : ` (${Replacement.Error})`;
   return `${own}, replacement ${Replacement.State}${node}${error}`;
-}
-
-/** `1 move`, `2 moves`. */
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

@@ -1,6 +1,7 @@
+import { capitalize } from '../../../../common/pure/text/phrases.ts';
 import { formatListing, isPlainTable, type Row } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';
-import { capitalize, compareNatural } from '../../../render/text.ts';
+import { compareNatural } from '../../../render/text.ts';
 import type { NodeView } from '../../../render/views.ts';
 
 const header = [

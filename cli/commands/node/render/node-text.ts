@@ -1,9 +1,10 @@
 import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
+import { capitalize } from '../../../../common/pure/text/phrases.ts';
 import { formatRfc3339, parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import type { Node, Plugin } from '../../../../proto/http/docker-objects.ts';
 import type { Amounts, Labels } from '../../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../../proto/http/sparse.ts';
-import { capitalize, printable } from '../../../render/text.ts';
+import { printable } from '../../../render/text.ts';
 
 type Row = readonly [name: string, value: string];
 

@@ -1,7 +1,8 @@
+import { shortId } from '../../../../common/pure/ids.ts';
 import { bracketed } from '../../../../common/pure/net/port-addresses.ts';
 import { formatListing, isPlainTable, listingOf } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';
-import { compareNatural, familiarImage, shortId } from '../../../render/text.ts';
+import { compareNatural, familiarImage } from '../../../render/text.ts';
 import type { PortView, ServiceView } from '../../../render/views.ts';
 
 const header = ['ID', 'NAME', 'MODE', 'REPLICAS', 'IMAGE', 'PORTS'];

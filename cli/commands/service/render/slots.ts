@@ -1,4 +1,4 @@
-import { shortId } from '../../../render/text.ts';
+import { shortId } from '../../../../common/pure/ids.ts';
 import type { TaskView } from '../../../render/views.ts';
 
 /** The tasks of one slot of a replicated service, or of one node of a global service. */

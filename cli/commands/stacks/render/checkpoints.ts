@@ -1,6 +1,6 @@
 import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import type { CheckpointSummary, OmissionKind } from '../../../../proto/http/checkpoints.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 
 const omissions: Readonly<Partial<Record<OmissionKind, string>>> = {
   shared: 'shared with another stack',

@@ -1,8 +1,8 @@
-import {
-  shortList,
-  type DoctorCheck,
-  type DoctorFinding,
-  type DoctorReport,
+import { shortList } from '../../../../common/pure/text/phrases.ts';
+import type {
+  DoctorCheck,
+  DoctorFinding,
+  DoctorReport,
 } from '../../../../proto/http/doctor-report.ts';
 import { printableLines } from '../../../render/text.ts';
 

@@ -1,4 +1,5 @@
 import { untilPromotedText } from '../../../../common/pure/cluster/reason-formats.ts';
+import { counted } from '../../../../common/pure/text/phrases.ts';
 import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import type { EncryptionStatus } from '../../../../proto/http/encryption.ts';
 import type { FloatingAddressInfo } from '../../../../proto/http/addresses.ts';
@@ -104,7 +105,7 @@ function swarmText(info: InfoView): string {
   // A manager that is waiting for a leader reports no counts.
   if (info.nodes === 0) return 'active';
   const cluster = info.clusterId === '' ? '' : ` ${info.clusterId}`;
-  return `active${cluster}, ${countText(info.nodes, 'node')}, ${countText(info.managers, 'manager')}`;
+  return `active${cluster}, ${counted(info.nodes, 'node')}, ${counted(info.managers, 'manager')}`;
 }
 
 function managerLines(info: InfoView, nodes: readonly NodeView[]): readonly string[] {
@@ -120,7 +121,7 @@ function managerLines(info: InfoView, nodes: readonly NodeView[]): readonly stri
 function renderServices({ services, nodes, tasks, folded = [] }: StatusView): string {
   const hidden = new Set(folded.flat());
   const shown = services.filter(({ id }) => !hidden.has(id));
-  const summary = `${countText(folded.length, 'healthy stack')} with ${countText(hidden.size, 'service')}: see "shoal status --all"\n`;
+  const summary = `${counted(folded.length, 'healthy stack')} with ${counted(hidden.size, 'service')}: see "shoal status --all"\n`;
   if (shown.length === 0) return summary;
   const down = new Set(nodes.filter(({ state }) => state === 'down').map(({ id }) => id));
   const running = Map.groupBy(
@@ -201,8 +202,4 @@ function problemLines(
   const sinceMs = parseRfc3339(Since) ?? nowMs;
   const since = nowMs - sinceMs < 1000 ? '' : ` (since ${humanAgo(sinceMs, nowMs)})`;
   return [`${Cause}${since}`, ...copies, Remedy].filter((line) => line !== '');
-}
-
-function countText(count: number, word: string): string {
-  return `${String(count)} ${word}${count === 1 ? '' : 's'}`;
 }

@@ -1,8 +1,10 @@
 import { withHealthNote } from '../../../../common/pure/docker/health-note.ts';
+import { shortId } from '../../../../common/pure/ids.ts';
+import { capitalize } from '../../../../common/pure/text/phrases.ts';
 import { humanAgo } from '../../../render/age.ts';
 import { formatListing, isPlainTable, isTableFormat, listingOf } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';
-import { capitalize, compareNatural, familiarImage, shortId } from '../../../render/text.ts';
+import { compareNatural, familiarImage } from '../../../render/text.ts';
 import type { TaskView } from '../../../render/views.ts';
 
 const header = ['ID', 'NAME', 'IMAGE', 'NODE', 'DESIRED STATE', 'CURRENT STATE', 'ERROR', 'PORTS'];

@@ -1,4 +1,6 @@
 // How far the restore of a whole cluster has come.
+import { counted } from '../../../../common/pure/text/phrases.ts';
+import { nodeNameOf } from '../../../specs/nodes/names.ts';
 import { taskCode } from '../../../specs/tasks/task-code.ts';
 import { formatRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
@@ -26,7 +28,6 @@ import { isRehearsal } from '../../../store/cluster-restore.ts';
 import { dependenciesOf } from '../../../store/dependency-label.ts';
 import type { NodeRow, ServiceRow } from '../../../store/rows.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { counted, nodeNameOf } from '../../../reports/timeline/names.ts';
 import { conditionOf } from '../../../stacks/release/rules/condition.ts';
 import {
   contentsOfService,

@@ -21,6 +21,7 @@ import {
   type TagMention,
 } from '../../../../proto/gen/objects.ts';
 import { architectureName, architectureOf } from '../../../specs/nodes/architecture.ts';
+import { nodeName } from '../../../specs/nodes/names.ts';
 import { imageOf } from '../../rules/image-fetch.ts';
 import { pinnedImage } from '../../rules/image-pin.ts';
 import type { Draft } from '../../../store/decider.ts';
@@ -29,7 +30,6 @@ import type { NodeRow, ServiceRow } from '../../../store/rows.ts';
 import type { PartRow, StackRow } from '../../../store/tables/stacks.ts';
 import { isLive } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { nodeName } from '../../../volumes/rules/copies.ts';
 import { currentRelease, servicesOfStack } from '../../../stacks/rules/stack.ts';
 import { isSetByHand, tagGroups, type TagGroup, type TagMember } from './tags.ts';
 

@@ -8,7 +8,7 @@ import {
   Table,
 } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
-import { nodeNameOf } from '../../../reports/timeline/names.ts';
+import { nodeNameOf, nodeRef } from '../../../specs/nodes/names.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { allReleases, keptCheckpoints, partsOf } from '../../rules/stack.ts';
@@ -17,7 +17,6 @@ import { isJobSpec } from '../../../store/job.ts';
 import { isScheduled } from '../../../specs/services/cron-labels.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import { activeOperation } from '../../../volumes/rules/changes.ts';
-import { nodeRef } from '../../../volumes/rules/copies.ts';
 import { volumeRow, volumeGroup } from '../../../volumes/rules/users.ts';
 
 const hourMs = 3_600_000;

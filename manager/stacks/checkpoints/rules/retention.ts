@@ -9,12 +9,13 @@ import {
   type Release,
   type StackReleases,
 } from '../../../../proto/gen/objects.ts';
+import { nodeName } from '../../../specs/nodes/names.ts';
 import { stopsStack } from '../../rules/data-hold.ts';
 import type { Draft } from '../../../store/decider.ts';
 import type { NodeRow } from '../../../store/rows.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { homeName, nodeName } from '../../../volumes/rules/copies.ts';
+import { homeName } from '../../../volumes/rules/copies.ts';
 import { volumeRow } from '../../../volumes/rules/users.ts';
 import {
   withCopies,

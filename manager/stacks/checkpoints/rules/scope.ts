@@ -12,12 +12,13 @@ import {
 import { MountType, type ServiceSpec } from '../../../../proto/gen/specs.ts';
 import type { OmissionKind } from '../../../../proto/http/checkpoints.ts';
 import { describeImpairment, isStalled } from '../../../lifecycle/node-health.ts';
+import { nodeName } from '../../../specs/nodes/names.ts';
 import { nodeIs } from '../../../store/node-status.ts';
 import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { activeOperation } from '../../../volumes/rules/changes.ts';
-import { copiesOf, copyOn, homeName, homeNode, nodeName } from '../../../volumes/rules/copies.ts';
+import { copiesOf, copyOn, homeName, homeNode } from '../../../volumes/rules/copies.ts';
 import { isBound, mainSlotOf, usesOfNextTask } from '../../../volumes/rules/mounts.ts';
 import { slotsUsing, slotUsesOf, tasksMounting, volumeRow } from '../../../volumes/rules/users.ts';
 import { hasVanished, holdsData, vanishedText } from '../../../volumes/rules/vanished.ts';

@@ -1,8 +1,8 @@
 import { formatRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import { CheckpointState, type Checkpoint } from '../../../../proto/gen/objects.ts';
 import type { CheckpointSummary, OmissionKind } from '../../../../proto/http/checkpoints.ts';
+import { nodeRefOf } from '../../../specs/nodes/names.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { nodeRefOf } from '../../../volumes/rules/copies.ts';
 import { checkpointKeptMs, whyIncomplete } from './retention.ts';
 import { isRequired } from './steps.ts';
 

@@ -1,9 +1,9 @@
 // The stored commands of a stack: what they wait for, and how a later request takes their services over.
 import { asId } from '../../../../common/pure/ids.ts';
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import { Table, type CommandStep, type StackCommand } from '../../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../../proto/gen/specs.ts';
 import type { ServiceCondition } from '../../../../proto/http/conditions.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type { CommandAction, CommandStatus } from '../../../../proto/http/stack-commands.ts';
 import { hasReached } from '../../../../proto/http/stop-start.ts';
 import { isStalled } from '../../../lifecycle/node-health.ts';

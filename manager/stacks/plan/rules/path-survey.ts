@@ -2,7 +2,7 @@
 import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import type { CopyDetails } from '../../../../proto/gen/volumes.ts';
 import type { PlannedPath } from '../../../../proto/http/stacks.ts';
-import { nodeList, nodeName } from '../../../volumes/rules/copies.ts';
+import { nodeName, nodeList } from '../../../specs/nodes/names.ts';
 import type { NodeRow } from '../../../store/rows.ts';
 
 export interface PathSurvey {

@@ -1,8 +1,8 @@
 import { limits } from '../../../../common/pure/limits.ts';
 import { PartAction, type Release } from '../../../../proto/gen/objects.ts';
+import { nodeName } from '../../../specs/nodes/names.ts';
 import { adoptionOf } from '../../../volumes/rules/adoption.ts';
 import { readVolume, setHome } from '../../../volumes/rules/changes.ts';
-import { nodeName } from '../../../volumes/rules/copies.ts';
 import { isHostPath } from '../../../volumes/rules/policy.ts';
 import { volumeRow } from '../../../volumes/rules/users.ts';
 import type { Draft } from '../../../store/decider.ts';

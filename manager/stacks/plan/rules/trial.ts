@@ -2,9 +2,10 @@
 import { asId } from '../../../../common/pure/ids.ts';
 import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability, type ServiceSpec } from '../../../../proto/gen/specs.ts';
+import { nodeName, nodeRef } from '../../../specs/nodes/names.ts';
 import { adoptionOf } from '../../../volumes/rules/adoption.ts';
 import { activeOperation } from '../../../volumes/rules/changes.ts';
-import { isReporting, nodeName, nodeRef } from '../../../volumes/rules/copies.ts';
+import { isReporting } from '../../../volumes/rules/copies.ts';
 import {
   isBound,
   needsHome,

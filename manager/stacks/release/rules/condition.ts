@@ -1,3 +1,4 @@
+import { shortList, counted } from '../../../../common/pure/text/phrases.ts';
 import { JobRunState, TaskState } from '../../../../proto/gen/objects.ts';
 import { Freshness } from '../../../orchestrator/slot/freshness.ts';
 import {
@@ -19,7 +20,6 @@ import type { ServiceRow, TaskRow } from '../../../store/rows.ts';
 import { isTerminal, taskError, isPlaced, isRestarting } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { engineDoubt } from '../../../reports/timeline/engine-outage.ts';
-import { counted } from '../../../reports/timeline/names.ts';
 import {
   isStoppedForReboot,
   lastExitOf,
@@ -44,7 +44,6 @@ import {
 import { relapseText, hasRelapsed, unreadinessOf } from '../../../specs/tasks/readiness.ts';
 import { reportedCode, taskCode } from '../../../specs/tasks/task-code.ts';
 import type { ConditionCause, ServiceCondition } from '../../../../proto/http/conditions.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type { WarmUp } from './exemptions.ts';
 import { frozenContainersOf, nodeIs } from '../../../store/node-status.ts';
 import { mayMigrate } from '../../../lifecycle/tie.ts';

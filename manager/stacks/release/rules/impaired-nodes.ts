@@ -1,11 +1,11 @@
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import { Table, TaskState } from '../../../../proto/gen/objects.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import { describeImpairment, healthOf, isStalled } from '../../../lifecycle/node-health.ts';
+import { nodeName } from '../../../specs/nodes/names.ts';
 import type { ServiceRow } from '../../../store/rows.ts';
 import { isTerminal } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { isWanted } from '../../../orchestrator/slot/slot.ts';
-import { nodeName } from '../../../volumes/rules/copies.ts';
 import type { Condition } from './condition.ts';
 import { nodeHold } from '../../../lifecycle/update-hold.ts';
 import { nodeIs } from '../../../store/node-status.ts';

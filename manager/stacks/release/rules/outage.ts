@@ -1,6 +1,6 @@
 // The outages that a running release has caused. It may wait out its whole timeout for a migration, so the user must learn of them.
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import { ReleaseState, TaskState, type Release } from '../../../../proto/gen/objects.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import { mayMigrate } from '../../../lifecycle/tie.ts';
 import { isWanted } from '../../../orchestrator/slot/slot.ts';
 import { commonHosts } from '../../../specs/routes/routes.ts';

@@ -1,5 +1,5 @@
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import { ReleaseState, type Release } from '../../../../proto/gen/objects.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type { Draft } from '../../../store/decider.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';
 import { tallyText } from '../../../traffic/rollout-words.ts';

@@ -1,4 +1,5 @@
 // Stacks and releases as the API shows them. No spec leaves the store here.
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import { formatRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import {
   PartAction,
@@ -9,7 +10,6 @@ import {
   type StackOrigin,
   DataPhase,
 } from '../../../../proto/gen/objects.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type * as http from '../../../../proto/http/stacks.ts';
 import { publishedTargets } from '../../../specs/tasks/readiness.ts';
 import { hasHealthCheck, isServing } from '../../../specs/tasks/serving.ts';

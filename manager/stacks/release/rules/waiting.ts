@@ -1,6 +1,6 @@
 import { asId } from '../../../../common/pure/ids.ts';
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import type { Release } from '../../../../proto/gen/objects.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import { mustStop } from '../../../lifecycle/overlap.ts';
 import { awaitedByRelease } from '../../../operations/turns.ts';
 import { isScheduled } from '../../../specs/services/cron-labels.ts';

@@ -1,15 +1,15 @@
 // What stands in the way of `stack rollback --data`, and what it waits for.
 import { asId } from '../../../../common/pure/ids.ts';
+import { shortList } from '../../../../common/pure/text/phrases.ts';
 import {
   DataPhase,
   Table,
   type DataRollback,
   type Release,
 } from '../../../../proto/gen/objects.ts';
-import { shortList } from '../../../../proto/http/doctor-report.ts';
 import { isStalled, healthOf } from '../../../lifecycle/node-health.ts';
 import { mustStop } from '../../../lifecycle/overlap.ts';
-import { nodeNameOf } from '../../../reports/timeline/names.ts';
+import { nodeNameOf } from '../../../specs/nodes/names.ts';
 import { nodeIs } from '../../../store/node-status.ts';
 import type { TaskRow } from '../../../store/rows.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';

@@ -1,9 +1,9 @@
 // Words a link whose services are on different nodes, for plans and problems.
 import { asId } from '../../../../common/pure/ids.ts';
 import { ComposeLabel } from '../../../../common/pure/labels/labels.ts';
+import { nodeName, nodeRef } from '../../../specs/nodes/names.ts';
 import type { NodeRow, ServiceRow } from '../../../store/rows.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { nodeName, nodeRef } from '../copies.ts';
 import { missedTarget, type Member } from './group-member.ts';
 import type { GroupPlace } from './group-node.ts';
 import { holdersOf, isHub, isRequired, sharedLinks } from './groups.ts';
