@@ -10,7 +10,6 @@ import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
 import { ConversionEnds } from '../standby/jobs/conversion-ends.ts';
 import { withConversions } from '../standby/jobs/conversion-runner.ts';
 import { careForPairs } from '../standby/jobs/care-job.ts';
-import { keepStandbyImages } from '../images/placement/standby-images.ts';
 import { verifyPairs } from '../standby/jobs/verify-job.ts';
 import { withSwaps } from '../standby/jobs/swap-runner.ts';
 import { withDataRollbacks } from '../stacks/rollback/rollback-runner.ts';
@@ -47,7 +46,6 @@ export class ClusterVolumes {
       keeper: (inner) => keeper.run(inner),
       conversions: (inner) => new ConversionEnds(this.#parts, term).run(inner),
       standbys: (inner) => careForPairs(this.#parts, term, inner),
-      'standby images': (inner) => keepStandbyImages(this.#parts, term, inner),
       'standby checks': (inner) => verifyPairs(this.#parts, term, inner),
       backups: (inner) => backups.run(inner),
       'stored state': (inner) => followState(this.#parts, term, inner),

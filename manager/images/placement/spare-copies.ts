@@ -83,6 +83,11 @@ export class SpareCopies {
     return true;
   }
 
+  /** Drops the node's last answer, so that the next check asks it again. */
+  expire(nodeId: string): void {
+    this.#checkedAtMs.delete(nodeId);
+  }
+
   async #readRunning(task: TaskRow | undefined, pass: Pass): Promise<void> {
     if (task === undefined || task.containerId === this.#running?.containerId) return;
     const origin = await this.#ask(task.nodeId, task.containerId, pass);

@@ -1,4 +1,4 @@
-import { asId } from '../../../common/pure/ids.ts';
+import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { mapInSteps } from '../../../common/pure/steps.ts';
 import { Slicer } from '../../../common/run/slicer.ts';
@@ -9,14 +9,20 @@ import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import type { SpareNeed } from './rules/spare-needs.ts';
+import { standbyNeeds, type StandbyNeed } from './rules/standby-needs.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { standbyGroups } from '../../standby/rules/pairs.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { putHome, readVolume } from '../../volumes/rules/changes.ts';
+import { isReporting } from '../../volumes/rules/copies.ts';
 import { fetchRequestOf } from '../rules/image-fetch.ts';
 import { createOp, deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { checkMs, SpareCopies, type CopiesParts, type Pass } from './spare-copies.ts';
-import { planSpares, type SparePlan } from './spare-plan.ts';
-import { SparePuller } from './spare-puller.ts';
+import { planSpares, type SparePlan } from './rules/spare-plan.ts';
+import { SparePuller, type StandbyOutcome } from './spare-puller.ts';
 
 /** The shortest time between two passes. Each task of the cluster adds a millisecond. */
 const pauseMs = 1000;
@@ -52,13 +58,20 @@ interface Pull extends Image {
   readonly node: NodeRow;
 }
 
-/** The leader's job that keeps a spare copy of each pulled image that a failover needs, and stores which nodes have it. It runs one pull at a time. */
+/**
+ * The leader's job that places the images that a failover needs. It stores which nodes have each
+ * pulled image, and why a standby's node lacks one. It runs one spare pull at a time, and one fetch
+ * on each standby's node.
+ */
 export class SpareKeeper {
   readonly #parts: KeeperParts;
   readonly #writer: LeaderWriter;
+  readonly #standbyWriter: LeaderWriter;
   readonly #puller: SparePuller;
   readonly #slicer: Slicer;
   readonly #copies = new Map<string, SpareCopies>();
+  readonly #standbyOutcomes = new Map<string, StandbyOutcome>();
+  readonly #fetchingNodes = new Set<NodeId>();
   #isPulling = false;
   /** When the next pass is due, even if the store does not change. */
   #dueMs = 0;
@@ -66,6 +79,7 @@ export class SpareKeeper {
   constructor(parts: KeeperParts, term: number) {
     this.#parts = parts;
     this.#writer = new LeaderWriter(parts, term, 'images');
+    this.#standbyWriter = new LeaderWriter(parts, term, 'standbys');
     this.#puller = new SparePuller(parts);
     this.#slicer = new Slicer(parts.clock);
   }
@@ -78,6 +92,8 @@ export class SpareKeeper {
     await catchUp(this.#parts, signal);
     for (const { id } of proposer.view.rows(Table.pulledImages)) this.#copiesOf(id);
     while (!signal.aborted) {
+      this.#dueMs = clock.nowMs() + checkMs;
+      await this.#serveStandbys(group, () => wakeup.notify());
       // A pass that began during a pull may choose that pull again.
       const mayPull = !this.#isPulling;
       const plan = await this.#slicer.run(planSpares(proposer.view), signal);
@@ -100,16 +116,68 @@ export class SpareKeeper {
         await this.#writer.write((view) => this.#changes(view), signal);
       await clock.sleep(pauseMs + plan.size, signal);
       const durationMs = Math.max(0, Math.ceil(this.#dueMs - clock.nowMs()));
-      await (this.#copies.size === 0
+      await (this.#copies.size === 0 && this.#standbyOutcomes.size === 0
         ? wakeup.wait(signal)
         : wakeup.waitUpTo({ clock, durationMs, signal }));
     }
   }
 
+  /** Starts the standbys' fetches that are due, and stores the outcomes of the earlier ones. */
+  async #serveStandbys(group: TaskGroup, wake: () => void): Promise<void> {
+    const {
+      proposer: { view },
+      clock,
+    } = this.#parts;
+    const outcomes = this.#standbyOutcomes;
+    const groups = standbyGroups(view).map((pairs) => ({
+      pairs,
+      needs: standbyNeeds(view, pairs),
+    }));
+    const all = new Map(groups.flatMap(({ needs }) => needs).map((need) => [need.key, need]));
+    for (const key of outcomes.keys()) if (!all.has(key)) outcomes.delete(key);
+    for (const [key, need] of all) {
+      if (this.#fetchingNodes.has(need.nodeId) || !isReporting(view.node(need.nodeId))) continue;
+      const dueMs = outcomes.get(key)?.dueMs ?? 0;
+      if (dueMs > clock.nowMs()) {
+        this.#dueMs = Math.min(this.#dueMs, dueMs);
+        continue;
+      }
+      this.#fetchingNodes.add(need.nodeId);
+      group.spawn('standby image', async (signal) => {
+        outcomes.set(key, await this.#puller.fetchForStandby(need, signal));
+        this.#copies.get(need.request.image)?.expire(need.nodeId);
+        this.#fetchingNodes.delete(need.nodeId);
+        wake();
+      });
+    }
+    const writes = groups.flatMap(({ pairs, needs }) => this.#standbyChanges(view, pairs, needs));
+    for (const write of writes) await this.#standbyWriter.submit(write, group.signal);
+    // The next pass repeats a write that was refused.
+    if (writes.length > 0) wake();
+  }
+
+  #standbyChanges(
+    view: StoreView,
+    pairs: readonly VolumeRow[],
+    needs: readonly StandbyNeed[],
+  ): readonly Write[] {
+    const vital = needs.filter(({ isVital }) => isVital);
+    const errors = vital.map(({ key }) => this.#standbyOutcomes.get(key)?.error);
+    const standbyImageError = errors.find(Boolean) ?? '';
+    if (standbyImageError === '' && errors.includes(undefined)) return [];
+    const action = standbyImageError === '' ? 'standby has its images' : 'standby lacks an image';
+    return pairs
+      .filter(({ home }) => home.standbyImageError !== standbyImageError)
+      .map(({ id, home }) => ({
+        reason: reasonWith(action, id),
+        reads: readVolume(view, id),
+        ops: [putHome(id, { ...home, standbyImageError })],
+      }));
+  }
+
   /** Updates what is known about the copies, and returns the next pull. */
   async #pass(plan: SparePlan, pass: Pass): Promise<Pull | undefined> {
     const { view } = this.#parts.proposer;
-    this.#dueMs = pass.nowMs + checkMs;
     const needs = plan.needs.map((need) => {
       const requests = need.services.map(({ current }) => fetchRequestOf(view, current.spec));
       return {
@@ -137,7 +205,10 @@ export class SpareKeeper {
     if (pass.silent.size > 0) this.#dueMs = Math.min(this.#dueMs, pass.nowMs + silentRetryMs);
     // A pull that has failed before must not hold up the others.
     const tries = ({ node, request }: Pull): number => this.#puller.pullsOf(node, request);
-    return pulls.toSorted((left, right) => tries(left) - tries(right))[0];
+    // A standby's fetch may be bringing the same image.
+    return pulls
+      .filter(({ node }) => !this.#fetchingNodes.has(node.id))
+      .toSorted((left, right) => tries(left) - tries(right))[0];
   }
 
   /** The pulls that could begin for the need, best first. If there is none, it notes the obstacle. */

@@ -2,12 +2,18 @@ import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { loginRegistryOf } from '../../../common/pure/images/registry-auth.ts';
-import type { FetchImageRequest } from '../../../proto/gen/images.ts';
-import { spareImagesClient } from '../../../proto/rpc/images.ts';
+import { newReadOriginRequest, type FetchImageRequest } from '../../../proto/gen/images.ts';
+import {
+  imageFetchesClient,
+  imageOriginsClient,
+  spareImagesClient,
+} from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { checkMs, type CopiesParts, type SpareCopies } from './spare-copies.ts';
+import type { StandbyNeed } from './rules/standby-needs.ts';
+import { unlessFailed } from '../unless-failed.ts';
 import { runStep } from '../../leader/node-step.ts';
 
 const sixHoursMs = 21_600_000;
@@ -15,6 +21,14 @@ const backoff = { firstMs: 60_000, maxMs: sixHoursMs };
 /** In six hours. Docker Hub limits the pulls of an address or an account, and deploys need most of them. */
 const hubPullsMax = 25;
 const busyMs = 10_000;
+/** The pause before a standby's next fetch. Disk care spares every service's images, but `docker image prune` does not. */
+const againMs = { fetched: 900_000, refused: 60_000, unanswered: 10_000 };
+
+export interface StandbyOutcome {
+  readonly dueMs: number;
+  /** Empty if the node has the image, and undefined if it has not answered or not tried. */
+  readonly error: string | undefined;
+}
 
 /** Why a pull must not begin yet. The cause is empty if nothing is wrong. */
 interface Wait {
@@ -22,7 +36,7 @@ interface Wait {
   readonly untilMs: number;
 }
 
-/** Has nodes pull spare images, and limits how often they ask a registry. */
+/** Has nodes pull the images that a failover needs, and limits how often they ask a registry. */
 export class SparePuller {
   readonly #parts: CopiesParts;
   /** By node, by node and image, and by image and login. */
@@ -39,17 +53,12 @@ export class SparePuller {
   }
 
   waitOf(node: NodeRow, request: FetchImageRequest): Wait | undefined {
-    const wait =
+    return (
       this.#current(loginKey(request)) ??
       this.refusalOf(node) ??
-      this.#current(nodeKey(node, request));
-    const untilMs = (this.#hubPullsAtMs.at(-hubPullsMax) ?? -Infinity) + sixHoursMs;
-    if (wait !== undefined || !isOfHub(request) || untilMs <= this.#parts.clock.nowMs())
-      return wait;
-    return {
-      cause: `the cluster pulls at most ${hubPullsMax} spare images from Docker Hub in six hours`,
-      untilMs,
-    };
+      this.#current(nodeKey(node, request)) ??
+      (isOfHub(request) ? this.#hubWait() : undefined)
+    );
   }
 
   /** How often the node has recently pulled the image, or tried to. */
@@ -82,7 +91,7 @@ export class SparePuller {
         this.#waits.set(node.id, { cause, untilMs: nowMs + (cause ? checkMs : busyMs), pulls: 0 });
         return;
       }
-      if (isOfHub(request)) this.#hubPullsAtMs = [...this.#hubPullsAtMs, nowMs].slice(-hubPullsMax);
+      if (isOfHub(request)) this.#countHubPull();
       const isKnown = await copies.check(node.id, { nowMs, silent: new Set(), signal }, 0);
       if (isKnown && !hasYielded && !copies.holders.has(node.id))
         cause ||= `on ${name} the tag names another image than the one that runs`;
@@ -94,6 +103,51 @@ export class SparePuller {
     }
     this.#backOff(nodeKey(node, request), cause);
     if (cause !== '') this.#backOff(loginKey(request), cause);
+  }
+
+  /** A standby has only one node, so that node fetches as for a task: with no margin on its disk, and also a pushed image. */
+  async fetchForStandby(need: StandbyNeed, signal: AbortSignal): Promise<StandbyOutcome> {
+    const { channelTo, clock } = this.#parts;
+    const { request } = need;
+    const options = { signal, deadlineMs: deadlines.imageFetchMs };
+    try {
+      // The fetch is repeated, and only one that finds no copy on the node counts as a pull.
+      const isHubPull = isOfHub(request) && !(await this.#isPresent(need, signal));
+      // The limit is not recorded as an error, because an error bars the takeover.
+      if (isHubPull && !need.isUrgent && this.#hubWait() !== undefined)
+        return { dueMs: clock.nowMs() + checkMs, error: undefined };
+      await imageFetchesClient(channelTo(need.nodeId)).fetchImage(request, options);
+      if (isHubPull) this.#countHubPull();
+      return { dueMs: clock.nowMs() + againMs.fetched, error: '' };
+    } catch (cause) {
+      if (signal.aborted || !isShoalError(cause)) throw cause;
+      if (!['notFound', 'engineRefused', 'invalidArgument', 'diskFull'].includes(cause.code))
+        return { dueMs: clock.nowMs() + againMs.unanswered, error: undefined };
+      const error = `the image of service ${need.service}: ${cause.message}`;
+      return {
+        dueMs: clock.nowMs() + againMs.refused,
+        error: error.slice(0, limits.taskTextLength),
+      };
+    }
+  }
+
+  async #isPresent({ nodeId, request }: StandbyNeed, signal: AbortSignal): Promise<boolean> {
+    const origin = imageOriginsClient(this.#parts.channelTo(nodeId)).readOrigin(
+      newReadOriginRequest({ image: request.image }),
+      { signal, deadlineMs: deadlines.spareCheckMs },
+    );
+    return (await unlessFailed(origin, signal)) !== undefined;
+  }
+
+  #hubWait(): Wait | undefined {
+    const untilMs = (this.#hubPullsAtMs.at(-hubPullsMax) ?? -Infinity) + sixHoursMs;
+    if (untilMs <= this.#parts.clock.nowMs()) return undefined;
+    const cause = `the cluster pulls at most ${hubPullsMax} spare images from Docker Hub in six hours`;
+    return { cause, untilMs };
+  }
+
+  #countHubPull(): void {
+    this.#hubPullsAtMs = [...this.#hubPullsAtMs, this.#parts.clock.nowMs()].slice(-hubPullsMax);
   }
 
   #current(key: string): Wait | undefined {
@@ -125,6 +179,6 @@ function nodeKey({ id }: NodeRow, request: FetchImageRequest): string {
   return `${id} ${loginKey(request)}`;
 }
 
-function isOfHub({ image }: FetchImageRequest): boolean {
-  return loginRegistryOf(image) === 'docker.io';
+function isOfHub({ image, pushedImage }: FetchImageRequest): boolean {
+  return !pushedImage && loginRegistryOf(image) === 'docker.io';
 }

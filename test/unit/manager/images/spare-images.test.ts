@@ -4,6 +4,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import { SpareKeeper } from '../../../../manager/images/placement/spare-job.ts';
 import { spareImageRisks } from '../../../../manager/reports/risks/spare-images.ts';
+import { putHome } from '../../../../manager/volumes/rules/changes.ts';
 import { newSparePull } from '../../../../proto/gen/images.ts';
 import { newTaskStatus, NodeState, Table, TaskState } from '../../../../proto/gen/objects.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
@@ -49,6 +50,10 @@ function channelTo(id) {
       const refusal = await onPull(id, signal);
       if (refusal === undefined) held.set(key, ['a']);
       return newSparePull(refusal ?? { hasBegun: true });
+    }
+    if (name.endsWith('fetchImage') && !held.has(key)) {
+      pulls.push(id);
+      held.set(key, ['a']);
     }
     if (!held.has(key)) throw new ShoalError('notFound', 'No such image');
     return { digests: held.get(key) };
@@ -155,6 +160,30 @@ test("leaves most of Docker Hub's limit to deploys", async () => {
   await lead();
   await clock.advance(minuteMs);
   expect([pulls.length, risks()]).toEqual([25, [expect.stringContaining('Docker Hub')]]);
+});
+
+test("a standby's pull counts against that limit once, however often it is repeated", async () => {
+  create('db', { image: 'db:1' });
+  givePairs(rig, ['data'], { nodeId: 'n3' });
+  await lead();
+  await clock.advance(60 * minuteMs);
+  for (let at = 0; at < 25; at += 1) create(`web${at}x`, { ...web, image: `web:${at}` });
+  await clock.advance(5 * minuteMs);
+  expect([pulls.length, risks()]).toEqual([25, [expect.stringContaining('Docker Hub')]]);
+});
+
+test.each([
+  ['waits for the limit without barring a takeover', '', 25],
+  ['does not wait if a failed pull bars the takeover', 'the image of service db: denied', 26],
+])("a standby's pull %s", async (_, standbyImageError, count) => {
+  for (let at = 0; at < 25; at += 1) create(`web${at}x`, { ...web, image: `web:${at}` });
+  await lead();
+  await clock.advance(minuteMs);
+  create('db', { image: 'db:1' });
+  givePairs(rig, ['data'], { nodeId: 'n3' });
+  rig.fixture.change({ ops: [putHome('data', { ...rig.volume().home, standbyImageError })] });
+  await clock.advance(5 * minuteMs);
+  expect([pulls.length, rig.volume().home.standbyImageError]).toEqual([count, '']);
 });
 
 test('a last replica fails over to the running image of its tag, and an update pulls the tag', async () => {

@@ -7,7 +7,7 @@ import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
 import { VolumeMoveControl } from '../../../../manager/volumes/moves/volume-move-control.ts';
 import { takeoverObstacle } from '../../../../manager/standby/placement/takeover.ts';
 import { careForPairs } from '../../../../manager/standby/jobs/care-job.ts';
-import { keepStandbyImages } from '../../../../manager/images/placement/standby-images.ts';
+import { SpareKeeper } from '../../../../manager/images/placement/spare-job.ts';
 import { withSwaps } from '../../../../manager/standby/jobs/swap-runner.ts';
 import { VolumeKeeper } from '../../../../manager/volumes/volume-keeper.ts';
 import { newKeptCopy, NodeState, VolumeOperationKind } from '../../../../proto/gen/objects.ts';
@@ -30,8 +30,9 @@ function led() {
   const proposer = new StoreProposer(rig.fixture);
   const fetched = [];
   const channelTo = (nodeId) => ({
-    unary: async (_, { image }) => {
-      if (image === 'db:gone') throw new ShoalError('notFound', 'No such image');
+    unary: async ({ name }, { image }) => {
+      if (name.endsWith('readOrigin') || image === 'db:gone')
+        throw new ShoalError('notFound', 'No such image');
       if (image) fetched.push(`${image}@${nodeId}`);
     },
   });
@@ -41,7 +42,7 @@ function led() {
   const jobs = Promise.all([
     new VolumeKeeper({ ...parts, runners }, 0).run(signal),
     careForPairs(parts, 0, signal),
-    keepStandbyImages(parts, 0, signal),
+    new SpareKeeper(parts, 0).run(signal),
   ]).catch((error: unknown) => {
     if (!signal.aborted) throw error;
   });

@@ -1,13 +1,13 @@
-import type { Steps } from '../../../common/pure/steps.ts';
-import { isInProgress } from '../../orchestrator/slot/update-state.ts';
-import { activeRelease } from '../../stacks/rules/stack.ts';
-import { spareNeeds, type SpareNeed } from './rules/spare-needs.ts';
-import { deployedStack } from '../../stacks/rules/deployed.ts';
-import { pinnedImage } from '../rules/image-pin.ts';
-import { isRestoring } from '../../store/cluster-restore.ts';
-import type { ServiceRow, TaskRow } from '../../store/rows.ts';
-import { isLive, isUp } from '../../store/task-state.ts';
-import type { StoreView } from '../../store/view.ts';
+import type { Steps } from '../../../../common/pure/steps.ts';
+import { isInProgress } from '../../../orchestrator/slot/update-state.ts';
+import { activeRelease } from '../../../stacks/rules/stack.ts';
+import { spareNeeds, type SpareNeed } from './spare-needs.ts';
+import { deployedStack } from '../../../stacks/rules/deployed.ts';
+import { pinnedImage } from '../../rules/image-pin.ts';
+import { isRestoring } from '../../../store/cluster-restore.ts';
+import type { ServiceRow, TaskRow } from '../../../store/rows.ts';
+import { isLive, isUp } from '../../../store/task-state.ts';
+import type { StoreView } from '../../../store/view.ts';
 
 export interface SparePlan {
   readonly needs: readonly SpareNeed[];
