@@ -10,14 +10,17 @@ import { summarize, type Obstacle } from './obstacles.ts';
 
 type Pair = readonly [NodeRow, NodeRow];
 
-interface Verdict {
+interface PathTestResult {
   readonly failure: Obstacle | undefined;
   /** Names the pairs that reach each other in no way, and so lose nothing by the switch. */
   readonly unconnected: string;
 }
 
 /** Judges the WireGuard tunnels. Returns undefined while a node still tests. */
-export function judgeTunnels(view: StoreView, nodes: readonly NodeRow[]): Verdict | undefined {
+export function judgeTunnels(
+  view: StoreView,
+  nodes: readonly NodeRow[],
+): PathTestResult | undefined {
   const unproven = pairsWithout(nodes, listed(nodes, 'provenPeers'));
   if (unproven === undefined) return undefined;
   const [isNarrow, isClear] = [listed(nodes, 'narrowPeers'), listed(nodes, 'clearPeers')];
@@ -45,7 +48,10 @@ export function judgeTunnels(view: StoreView, nodes: readonly NodeRow[]): Verdic
 }
 
 /** Judges the paths of VXLAN in clear. Returns undefined while a node still tests. */
-export function judgeClearPaths(view: StoreView, nodes: readonly NodeRow[]): Verdict | undefined {
+export function judgeClearPaths(
+  view: StoreView,
+  nodes: readonly NodeRow[],
+): PathTestResult | undefined {
   const blocked = pairsWithout(nodes, listed(nodes, 'clearPeers'));
   if (blocked === undefined) return undefined;
   const port = `${dataPathPortOf(view)}/udp`;

@@ -11,7 +11,7 @@ import { readProjectPaths, type ProjectPath } from '../../compose/paths/project-
 import type { ProjectSource } from '../../compose/paths/uses.ts';
 import { runtimeDifferences } from '../../compose/translate/differences.ts';
 import { projectKeys } from '../../compose/translate/extension.ts';
-import type { Finding } from '../../compose/translate/findings.ts';
+import type { KeyFinding } from '../../compose/translate/findings.ts';
 import { withInheritedMounts } from '../../compose/translate/sharing.ts';
 import { translateProject, type Translation } from '../../compose/translate/translate.ts';
 import { textAt } from '../../render/json-fields.ts';
@@ -73,7 +73,7 @@ export function prepareProject(
     ),
     ...(loaded.skipsBuilds === true ? [] : built.findings),
   ];
-  const text = ({ kind, path, message }: Finding): string =>
+  const text = ({ kind, path, message }: KeyFinding): string =>
     printable(
       `${project.locate(path)}: ${keyText(path)}: ${kind === 'ignored' ? 'ignored: ' : ''}${message}`,
     );
@@ -148,16 +148,16 @@ function variablesOf(
 }
 
 /** A finding without the name of its service, network or volume, and without positions in lists. */
-function topicOf({ kind, path: [section, , ...keys], message }: Finding): string {
+function topicOf({ kind, path: [section, , ...keys], message }: KeyFinding): string {
   return JSON.stringify([kind, message, section, keys.filter((key) => typeof key === 'string')]);
 }
 
-function repeatsText(repeats: readonly Finding[]): string {
+function repeatsText(repeats: readonly KeyFinding[]): string {
   const owners = new Set(repeats.map(({ path }) => String(path[1])));
   return repeats.length === 0 ? '' : ` (and ${repeats.length} more in ${shortList([...owners])})`;
 }
 
-function keyText(path: Finding['path']): string {
+function keyText(path: KeyFinding['path']): string {
   return path
     .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`))
     .join('')

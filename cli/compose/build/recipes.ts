@@ -6,7 +6,7 @@ import type { ComposeProject } from '../load/load.ts';
 import { resolvePath } from '../load/posix-path.ts';
 import type { ComposeBuild } from '../model.ts';
 import type { ProjectDisk } from '../paths/disk.ts';
-import { Place, type Finding } from '../translate/findings.ts';
+import { Place, type KeyFinding } from '../translate/findings.ts';
 import type { ImageBuild } from '../translate/translate.ts';
 import { type DockerfileFacts, scanDockerfile } from './dockerfile.ts';
 
@@ -60,8 +60,8 @@ export function readRecipes(
   project: ComposeProject,
   builds: readonly ImageBuild[],
   disk: ProjectDisk,
-): { readonly recipes: readonly Recipe[]; readonly findings: readonly Finding[] } {
-  const findings: Finding[] = [];
+): { readonly recipes: readonly Recipe[]; readonly findings: readonly KeyFinding[] } {
+  const findings: KeyFinding[] = [];
   const placeOf = (service: string): Place => new Place(findings, ['services', service, 'build']);
   const byContent = new Map<string, Recipe>();
   for (const one of builds) {

@@ -12,7 +12,7 @@ import {
   entriesOf,
   itemsOf,
   type Origin,
-  type Problem,
+  type Diagnostic,
   textAt,
   type Tree,
   treeAt,
@@ -206,7 +206,7 @@ export function placeOf({ file = '', line }: Partial<Origin>, { directory }: Com
 }
 
 /** Lists the problems by file, in the order of their lines. */
-export function describe(problems: readonly Problem[], host: ComposeHost): string[] {
+export function describe(problems: readonly Diagnostic[], host: ComposeHost): string[] {
   return [...Map.groupBy(problems, ({ file }) => file).values()]
     .flatMap((group) => group.sort((left, right) => (left.line ?? 0) - (right.line ?? 0)))
     .map((problem) =>

@@ -122,7 +122,7 @@ export function treeOf(plain: Plain, origin: Origin): Tree {
 }
 
 /** An error or a warning about a place in a project's files. */
-export interface Problem extends Partial<Pick<Origin, 'file' | 'line' | 'key'>> {
+export interface Diagnostic extends Partial<Pick<Origin, 'file' | 'line' | 'key'>> {
   readonly message: string;
 }
 
@@ -133,8 +133,8 @@ export function refuse(message: string): never {
 
 /** Collects the errors and warnings of one run. */
 export class Problems {
-  readonly errors: Problem[] = [];
-  readonly warnings: Problem[] = [];
+  readonly errors: Diagnostic[] = [];
+  readonly warnings: Diagnostic[] = [];
   /** The variables that are unset and have no default, each with its first use. */
   readonly unset: Map<string, Origin> = new Map();
   /** The variables whose `${NAME:?}` has failed. */
@@ -161,7 +161,7 @@ export class Problems {
   }
 
   /** An anchor's problem is reported once, however often the anchor is used. */
-  #add(list: Problem[], origin: Origin | undefined, message: string): void {
+  #add(list: Diagnostic[], origin: Origin | undefined, message: string): void {
     const { written: _, reads: __, ...place } = origin ?? {};
     const id = [origin?.file, origin?.line, origin?.key?.split('.').at(-1), message].join('\n');
     if (!this.#seen.has(id)) list.push({ ...place, message });

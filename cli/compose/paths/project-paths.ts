@@ -1,7 +1,7 @@
 import { invalid, isShoalError } from '../../../common/pure/errors.ts';
 import type { StackPaths } from '../../../proto/http/stack-paths.ts';
 import type { ComposeModel } from '../model.ts';
-import { Place, type Finding } from '../translate/findings.ts';
+import { Place, type KeyFinding } from '../translate/findings.ts';
 import { pathVolumeName } from '../translate/names.ts';
 import type { ProjectFacts } from '../translate/scope.ts';
 import { classifyPath, fileLike, lostData, type Classified, type PathClass } from './classify.ts';
@@ -29,7 +29,7 @@ export interface ProjectPaths {
   readonly states: PathMemory['states'];
   /** The model to translate, with the mounts that nested paths add. */
   readonly model: ComposeModel;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly KeyFinding[];
   readonly projectMount: ProjectFacts['projectMount'];
 }
 
@@ -40,7 +40,7 @@ export function readProjectPaths(
   remembered: Readonly<Record<string, string>>,
   cluster?: StackPaths,
 ): ProjectPaths {
-  const findings: Finding[] = [];
+  const findings: KeyFinding[] = [];
   const memory = new PathMemory(project, remembered, cluster);
   const uses = projectUses(project, new Place(findings));
   const reading: Reading = { project, disk, memory, uses, classified: new Map() };

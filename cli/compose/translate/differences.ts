@@ -1,5 +1,5 @@
 import type { ComposeModel, ComposeService } from '../model.ts';
-import { Place, type Finding } from './findings.ts';
+import { Place, type KeyFinding } from './findings.ts';
 import type { Translation } from './translate.ts';
 
 /** Returns the permission bits of a file of the project. */
@@ -10,8 +10,8 @@ export function runtimeDifferences(
   model: ComposeModel,
   { Services }: Translation['request'],
   modeOf: ModeOf,
-): Finding[] {
-  const findings: Finding[] = [];
+): KeyFinding[] {
+  const findings: KeyFinding[] = [];
   for (const { Name, Spec } of Services) {
     const service = model.services[Name];
     if (service === undefined) continue;

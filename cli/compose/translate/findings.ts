@@ -4,7 +4,7 @@ import type { KeyPath } from '../model.ts';
 import { editDistance } from '../../../common/pure/text/edit-distance.ts';
 
 /** What became of a key that does not mean on a cluster what it means to Compose. It quotes no variable's value. */
-export interface Finding {
+export interface KeyFinding {
   /** A `refused` key stops the deploy. */
   readonly kind: 'changed' | 'ignored' | 'refused';
   readonly path: KeyPath;
@@ -13,10 +13,10 @@ export interface Finding {
 
 /** A position in the model, at which findings are recorded. */
 export class Place {
-  readonly #findings: Finding[];
+  readonly #findings: KeyFinding[];
   readonly #path: KeyPath;
 
-  constructor(findings: Finding[], path: KeyPath = []) {
+  constructor(findings: KeyFinding[], path: KeyPath = []) {
     this.#findings = findings;
     this.#path = path;
   }

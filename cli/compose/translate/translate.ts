@@ -6,7 +6,7 @@ import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
 import { suggestion } from '../load/suggestion.ts';
 import { isMapping, isServiceKey, projectKeys, readExtension } from './extension.ts';
 import { translateFile, type FileKind } from './files.ts';
-import { isNearExtension, nearExtensionText, Place, type Finding } from './findings.ts';
+import { isNearExtension, nearExtensionText, Place, type KeyFinding } from './findings.ts';
 import { translateNetwork } from './networks.ts';
 import type { ProjectFacts } from './scope.ts';
 import { imageOf, translateService } from './service.ts';
@@ -28,12 +28,12 @@ export interface Translation {
   /** It must not be sent if a key was refused. */
   readonly request: ReleaseRequest;
   readonly builds: readonly ImageBuild[];
-  readonly findings: readonly Finding[];
+  readonly findings: readonly KeyFinding[];
 }
 
 /** Translates a Compose model to a release. Every key that loses or changes its meaning has a finding. */
 export function translateProject(model: ComposeModel, facts: ProjectFacts): Translation {
-  const findings: Finding[] = [];
+  const findings: KeyFinding[] = [];
   const root = new Place(findings);
   const services = Object.entries(model.services);
   /** The top-level objects that some service uses. Compose creates no others. */

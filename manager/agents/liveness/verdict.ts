@@ -43,13 +43,13 @@ export interface NodeEvidence {
  */
 export type Rule = 'heartbeats' | 'unreachable' | 'answering' | 'manySilent' | 'left';
 
-export interface Verdict {
+export interface DownDeadline {
   readonly rule: Rule;
   /** When the node is down, unless the evidence changes first. */
   readonly downAtMs: number;
 }
 
-export interface NodeVerdict extends Verdict {
+export interface NodeVerdict extends DownDeadline {
   /** When the node's silence was noticed, which is at least a moment after it began. */
   readonly silentAtMs: number;
 }
@@ -106,10 +106,10 @@ export function graceEndMs(node: Pick<NodeEvidence, 'heardAtMs' | 'periodMs'>): 
   return node.heardAtMs + node.periodMs * graceHeartbeats;
 }
 
-function judgeAlone(node: NodeEvidence, witnesses: Witnesses, isAnswering: boolean): Verdict {
+function judgeAlone(node: NodeEvidence, witnesses: Witnesses, isAnswering: boolean): DownDeadline {
   if (node.isLeaving) return { rule: 'left', downAtMs: node.heardAtMs + limits.suspectGraceMs };
   if (isAnswering) return { rule: 'answering', downAtMs: longGraceEndMs(node) };
-  const verdict: Verdict =
+  const verdict: DownDeadline =
     node.rule === 'answering' || node.rule === 'unreachable'
       ? judgeUnconfirmed(node, witnesses)
       : { rule: 'heartbeats', downAtMs: graceEndMs(node) };
@@ -122,7 +122,7 @@ function judgeAlone(node: NodeEvidence, witnesses: Witnesses, isAnswering: boole
  * Judges a node that answered probes earlier, and for which no peer confirms that now. It keeps the
  * long grace period through a gap in the reports or a brief loss of probes.
  */
-function judgeUnconfirmed(node: NodeEvidence, { silent }: Witnesses): Verdict {
+function judgeUnconfirmed(node: NodeEvidence, { silent }: Witnesses): DownDeadline {
   const doubtedAtMs = Math.min(...silent.map(({ sinceMs }) => sinceMs + limits.suspectGraceMs));
   if (doubtedAtMs <= graceEndMs(node)) return { rule: 'heartbeats', downAtMs: graceEndMs(node) };
   return { rule: 'answering', downAtMs: Math.min(longGraceEndMs(node), doubtedAtMs) };

@@ -12,7 +12,7 @@ import { isCapability, isSignal, isUlimit } from './linux-names.ts';
 import { mountProblems } from './mounts.ts';
 import { fileTemplateProblems, sampleOf, specTemplateProblems } from './templates.ts';
 
-type Problem = readonly [field: string, message: string];
+type FieldProblem = readonly [field: string, message: string];
 type View = Pick<StoreView, 'row'>;
 
 const hostnameBytesMax = 64;
@@ -40,7 +40,7 @@ export function checkRunnable(view: View, spec: ServiceSpec, current?: ServiceSp
     throw new ShoalError('invalidSpec', message, { fields: { field: `TaskTemplate.${field}` } });
 }
 
-function problemsOf(view: View, spec: ServiceSpec): readonly Problem[] {
+function problemsOf(view: View, spec: ServiceSpec): readonly FieldProblem[] {
   const container = spec.task?.container;
   if (spec.task === undefined || container === undefined) return [];
   const templates = [
@@ -54,8 +54,8 @@ function problemsOf(view: View, spec: ServiceSpec): readonly Problem[] {
     ...hostsProblems(container.hosts),
   ];
   return [
-    ...templates.map((message): Problem => ['ContainerSpec', message]),
-    ...settings.map(([field, text]): Problem => [
+    ...templates.map((message): FieldProblem => ['ContainerSpec', message]),
+    ...settings.map(([field, text]): FieldProblem => [
       `ContainerSpec.${field}`,
       `ContainerSpec: ${text}`,
     ]),
@@ -82,7 +82,7 @@ function filesOf(view: View, container: ContainerSpec): readonly SourceFile[] {
  * Validates the fields that may contain templates, where their values do not depend on the task or
  * node.
  */
-function* expandedProblems(spec: ServiceSpec, container: ContainerSpec): Generator<Problem> {
+function* expandedProblems(spec: ServiceSpec, container: ContainerSpec): Generator<FieldProblem> {
   const { task, node } = sampleOf(spec, 'short');
   const templates = new SpecTemplates(task, node);
   const known = (text: string): string | undefined => {
@@ -101,7 +101,7 @@ function* expandedProblems(spec: ServiceSpec, container: ContainerSpec): Generat
   }
 }
 
-function* processProblems(container: ContainerSpec): Generator<Problem> {
+function* processProblems(container: ContainerSpec): Generator<FieldProblem> {
   const { dir, stopSignal, command, args, user } = container;
   if (dir !== '' && !dir.startsWith('/'))
     yield ['Dir', `the working directory ${shown(dir)} must be an absolute path`];
@@ -117,7 +117,7 @@ function* processProblems(container: ContainerSpec): Generator<Problem> {
     yield ['User', `the user ${shown(user)} has an id that is out of range`];
 }
 
-function* kernelProblems(container: ContainerSpec): Generator<Problem> {
+function* kernelProblems(container: ContainerSpec): Generator<FieldProblem> {
   const { capabilityAdd, capabilityDrop, oomScoreAdj, isolation } = container;
   const lists = { CapabilityAdd: capabilityAdd, CapabilityDrop: capabilityDrop };
   for (const [field, names] of Object.entries(lists)) {
@@ -137,7 +137,7 @@ function* kernelProblems(container: ContainerSpec): Generator<Problem> {
 }
 
 /** Validates `--host` entries. Lines without a hostname pass, because the executor skips them. */
-function* hostsProblems(lines: readonly string[]): Generator<Problem> {
+function* hostsProblems(lines: readonly string[]): Generator<FieldProblem> {
   for (const line of lines) {
     const [address = '', name] = line.trim().split(/\s+/);
     const isAddress = (parseIpv4(address) ?? parseIpv6(address)) !== undefined;
@@ -146,7 +146,7 @@ function* hostsProblems(lines: readonly string[]): Generator<Problem> {
   }
 }
 
-function* resourceProblems({ limits }: TaskSpec): Generator<Problem> {
+function* resourceProblems({ limits }: TaskSpec): Generator<FieldProblem> {
   const bytes = limits?.memoryBytes ?? 0;
   if (bytes > 0 && bytes < memoryBytesMin)
     yield ['Resources', `invalid memory limit ${bytes}: the Docker Engine needs at least 6MiB`];
@@ -159,7 +159,7 @@ function* resourceProblems({ limits }: TaskSpec): Generator<Problem> {
  * Validates the log mode. Skipped for the `none` driver, which ignores its options, and for the
  * default driver, which may be `none`.
  */
-function* logProblems({ logDriver }: TaskSpec): Generator<Problem> {
+function* logProblems({ logDriver }: TaskSpec): Generator<FieldProblem> {
   if (logDriver === undefined || ['', 'none'].includes(logDriver.name)) return;
   const mode = logDriver.options.get('mode') ?? '';
   if (!['', 'blocking', 'non-blocking'].includes(mode))

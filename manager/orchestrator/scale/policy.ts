@@ -59,14 +59,14 @@ export interface Memory {
   readonly quiet?: { readonly sinceMs: number; readonly peak: Need | undefined } | undefined;
 }
 
-export interface Verdict {
+export interface ScaleDecision {
   readonly memory: Memory;
   readonly replicas: number;
   /** The reason of a new count, or the need that `max` leaves unmet. */
   readonly need?: Need | undefined;
 }
 
-export function judge(before: Memory | undefined, situation: Situation): Verdict {
+export function judge(before: Memory | undefined, situation: Situation): ScaleDecision {
   const { settings, replicas, loads, isHeld, nowMs } = situation;
   const memory = noteCount(before, situation);
   const excess = highest(

@@ -21,7 +21,7 @@ import { parseKey, serviceKey } from '../slot/keys.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { followCatchUp, type CatchUp } from './catch-up.ts';
 import { backlogOf, describeNeed, loadsOf, type LoadSources } from './loads.ts';
-import { judge, type Memory, type Verdict } from './policy.ts';
+import { judge, type Memory, type ScaleDecision } from './policy.ts';
 import { timeAwake, wakeCause, type SleepScope } from './sleep.ts';
 
 /** How often a service is judged while its windows move on without a report. */
@@ -139,7 +139,7 @@ function isScaled({ current, scale }: ServiceRow): boolean {
 /** Stores a new count. One that only the labels have changed is stored too, so that wider bounds do not bring the old one back. */
 function countWrite(
   { scale }: ServiceRow,
-  { memory, replicas, need }: Verdict,
+  { memory, replicas, need }: ScaleDecision,
   clusterMs: number,
 ): ScaleWrite | undefined {
   if (replicas === scale?.replicas) return undefined;
@@ -187,7 +187,7 @@ function wakeWrite(scope: SleepScope): ScaleWrite | undefined {
 function limitWrite(
   { scale }: ServiceRow,
   { max, downAfterMs }: ScaleSettings,
-  { memory, replicas, need }: Verdict,
+  { memory, replicas, need }: ScaleDecision,
   { nowMs, clusterMs }: DecideTime,
 ): ScaleWrite | undefined {
   if (scale === undefined) return undefined;

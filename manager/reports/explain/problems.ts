@@ -30,18 +30,18 @@ import {
 import { offerOf, refusalsOf, type Trial } from './trial.ts';
 
 /** One reason why a task does not fit on a node. */
-export interface Problem extends NodeProblem {
+export interface Misfit extends NodeProblem {
   /** Alternative ways to solve it. Empty if only another node helps. */
   readonly remedies: readonly Remedy[];
 }
 
 /** Describes each scheduling filter that rejects the node, with numbers. Empty if the task fits. */
-export function problemsOf(trial: Trial): readonly Problem[] {
+export function problemsOf(trial: Trial): readonly Misfit[] {
   return refusalsOf(trial).flatMap((filter) => describers[filter.kind](trial, filter));
 }
 
 const describers: Readonly<
-  Record<Filter['kind'], (trial: Trial, filter: Filter) => readonly Problem[]>
+  Record<Filter['kind'], (trial: Trial, filter: Filter) => readonly Misfit[]>
 > = {
   ready: unavailability,
   disputed: () => [problem('claimed by two machines', 'see "shoal status"')],
@@ -59,13 +59,13 @@ const describers: Readonly<
   maxReplicas: replicaLimit,
 };
 
-function problem(Verdict: string, Detail: string, ...remedies: readonly Remedy[]): Problem {
+function problem(Verdict: string, Detail: string, ...remedies: readonly Remedy[]): Misfit {
   return { Verdict, Detail, remedies };
 }
 
-function unavailability({ node }: Trial): readonly Problem[] {
+function unavailability({ node }: Trial): readonly Misfit[] {
   const { state, message, description } = node.status;
-  const problems: Problem[] = [];
+  const problems: Misfit[] = [];
   if (state !== NodeState.nodeReady) {
     const verdict = state === NodeState.nodeDown ? 'node is down' : 'node is not connected';
     problems.push(problem(verdict, message, reviveNode(node)));
@@ -79,7 +79,7 @@ function unavailability({ node }: Trial): readonly Problem[] {
   return problems;
 }
 
-function cpuShortage(trial: Trial): readonly Problem[] {
+function cpuShortage(trial: Trial): readonly Misfit[] {
   const wanted = trial.demand.spec.reservations?.nanoCpus ?? 0;
   const free = Math.max(0, offerOf(trial).freeNanoCpus);
   if (wanted <= free) return [];
@@ -88,7 +88,7 @@ function cpuShortage(trial: Trial): readonly Problem[] {
   return [problem('not enough CPU', detail, lowerCpu({ wanted, free }))];
 }
 
-function memoryShortage(trial: Trial): readonly Problem[] {
+function memoryShortage(trial: Trial): readonly Misfit[] {
   const wanted = trial.demand.spec.reservations?.memoryBytes ?? 0;
   const free = Math.max(0, offerOf(trial).freeMemoryBytes);
   if (wanted <= free) return [];
@@ -97,7 +97,7 @@ function memoryShortage(trial: Trial): readonly Problem[] {
   return [problem('not enough memory', detail, lowerMemory({ wanted, free }))];
 }
 
-function genericShortage(trial: Trial): readonly Problem[] {
+function genericShortage(trial: Trial): readonly Misfit[] {
   const offered = trial.node.status.description?.genericResources ?? [];
   const held = trial.tasks.flatMap((task) => task.genericResources);
   return (trial.demand.spec.reservations?.genericResources ?? []).flatMap(({ kind, count }) => {
@@ -136,7 +136,7 @@ function shortage(
   return holders.length === 0 ? numbers : `${numbers} (reserved by ${shortList(holders)})`;
 }
 
-function missingPlugins(trial: Trial): readonly Problem[] {
+function missingPlugins(trial: Trial): readonly Misfit[] {
   const offer = offerOf(trial);
   return trial.demand.plugins
     .filter((plugin) => !pluginsFilter.check({ ...trial.demand, plugins: [plugin] }, offer))
@@ -145,7 +145,7 @@ function missingPlugins(trial: Trial): readonly Problem[] {
     );
 }
 
-function unmetConstraints({ node, demand }: Trial): readonly Problem[] {
+function unmetConstraints({ node, demand }: Trial): readonly Misfit[] {
   const texts = demand.spec.placement?.constraints ?? [];
   return [...new Set(texts)]
     .filter((text) => !nodeMatcher([text])(node))
@@ -164,7 +164,7 @@ function unmetConstraints({ node, demand }: Trial): readonly Problem[] {
     });
 }
 
-function wrongPlatform({ node, demand }: Trial): readonly Problem[] {
+function wrongPlatform({ node, demand }: Trial): readonly Misfit[] {
   const text = ({ os, architecture }: Platform): string => `${os || '*'}/${architecture || '*'}`;
   const own = node.status.description?.platform;
   const wanted = shortList([...new Set(demand.spec.placement?.platforms.map(text))]);
@@ -172,7 +172,7 @@ function wrongPlatform({ node, demand }: Trial): readonly Problem[] {
   return [problem('unsupported platform', detail)];
 }
 
-function takenPorts(trial: Trial): readonly Problem[] {
+function takenPorts(trial: Trial): readonly Misfit[] {
   const holdersOf = (port: PortConfig): readonly TaskRow[] =>
     trial.tasks.filter(({ revision }) =>
       hostPortsOf(revision.spec).some((held) => hostPortKey(held) === hostPortKey(port)),
@@ -187,7 +187,7 @@ function takenPorts(trial: Trial): readonly Problem[] {
   });
 }
 
-function replicaLimit(trial: Trial): readonly Problem[] {
+function replicaLimit(trial: Trial): readonly Misfit[] {
   const limit = trial.demand.spec.placement?.maxReplicas ?? 0;
   const { occupants } = offerOf(trial);
   const detail = `has ${counted(occupants, 'task')} of the service, the limit is ${limit}`;

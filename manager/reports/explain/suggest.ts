@@ -2,7 +2,7 @@ import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { SuggestedChange } from '../../../proto/http/explanation.ts';
 import { demandOf } from '../../scheduler/place-group.ts';
 import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
-import type { Problem } from './problems.ts';
+import type { Misfit } from './problems.ts';
 import type { Remedy } from './remedies.ts';
 import { refusalsOf, type Trial } from './trial.ts';
 import { maxExplainChanges } from './limits.ts';
@@ -10,7 +10,7 @@ import { maxExplainChanges } from './limits.ts';
 /** A node and what keeps a task off it. */
 export interface JudgedNode {
   readonly trial: Trial;
-  readonly problems: readonly Problem[];
+  readonly problems: readonly Misfit[];
 }
 
 /** One remedy for each problem of a node. */

@@ -8,14 +8,14 @@ import type { StoreView } from '../../store/view.ts';
 /** Fewer failures in a row may be an outage of the storage, or a lock. */
 const failuresShown = 3;
 
-type Finding = Pick<VolumeProblem, 'Kind' | 'Message' | 'Remedy'>;
+type CheckFinding = Pick<VolumeProblem, 'Kind' | 'Message' | 'Remedy'>;
 
 /** Damage in the backups of a volume or of the cluster, and checks that keep failing. */
-export function checkFindings(view: StoreView, target: string): readonly Finding[] {
+export function checkFindings(view: StoreView, target: string): readonly CheckFinding[] {
   const checks: BackupChecks | undefined = storedBackups(view, target)?.state.checks;
   if (checks === undefined) return [];
   const what = target === clusterTarget ? 'the cluster' : describeVolume(target);
-  const findings: Finding[] = [];
+  const findings: CheckFinding[] = [];
   const damage = describeDamage(checks);
   if (damage !== '')
     findings.push({

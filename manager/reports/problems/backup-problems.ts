@@ -27,7 +27,7 @@ const overdueAfterMs = 3_600_000;
 /** How long a failed backup without a schedule stays a problem. */
 const failureShownMs = 86_400_000;
 
-type Finding = Pick<VolumeProblem, 'Kind' | 'Message'>;
+type BackupFinding = Pick<VolumeProblem, 'Kind' | 'Message'>;
 
 /** Failed and overdue backups, and schedules that cannot work. `nowMs` is wall-clock time. */
 export function backupProblems(view: StoreView, nowMs: number): readonly VolumeProblem[] {
@@ -106,10 +106,10 @@ function findingsOf(
   what: string,
   nowMs: number,
   restored?: BackupSuccess,
-): Finding[] {
+): BackupFinding[] {
   if (state === undefined) return [];
   const { error, failures, failedAtMs, success = restored, dueAtMs, schedule } = state;
-  const findings: Finding[] = [];
+  const findings: BackupFinding[] = [];
   const endedAtMs = failures > 0 ? failedAtMs : (success?.atMs ?? 0);
   if (error !== '' && (schedule !== '' || nowMs - endedAtMs < failureShownMs)) {
     const outcome = failures > 0 ? 'failed' : 'is incomplete';
@@ -137,7 +137,7 @@ function withOtherOwner(owner: string): VolumeProblem {
   };
 }
 
-function withoutRepository(name: string): Finding & Pick<VolumeProblem, 'Remedy'> {
+function withoutRepository(name: string): BackupFinding & Pick<VolumeProblem, 'Remedy'> {
   return {
     Kind: 'backup-failed',
     Message: `${describeVolume(name)} has a backup schedule, but the cluster has no backup repository`,

@@ -53,7 +53,7 @@ import { orMove } from '../../volumes/rules/remedies.ts';
 /** How long a failed move or restore that a person asked for stays a problem. */
 const failureShownMs = 3_600_000;
 
-type Finding = Omit<VolumeProblem, 'Services'>;
+type VolumeFinding = Omit<VolumeProblem, 'Services'>;
 
 /** Everything that is wrong with the cluster's volumes, each once. `nowMs` is wall-clock time. */
 export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeProblem[] {
@@ -72,7 +72,11 @@ export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeP
   ];
 }
 
-function findingsOfVolume(view: StoreView, row: VolumeRow, nowMs: number): readonly Finding[] {
+function findingsOfVolume(
+  view: StoreView,
+  row: VolumeRow,
+  nowMs: number,
+): readonly VolumeFinding[] {
   const vanished = vanishedHold(view, row);
   return [
     ...ofHold(lostHomeHold(view, row) ?? blockedMoveHold(view, row)),
@@ -83,7 +87,7 @@ function findingsOfVolume(view: StoreView, row: VolumeRow, nowMs: number): reado
   ];
 }
 
-function findingsOfService(view: StoreView, service: ServiceRow): readonly Finding[] {
+function findingsOfService(view: StoreView, service: ServiceRow): readonly VolumeFinding[] {
   if (!mayHaveHomes(view, service.current.spec)) return [];
   const homeless = slotUsesOf(view, service)
     .flatMap(({ uses }) => uses)
@@ -97,7 +101,7 @@ function findingsOfService(view: StoreView, service: ServiceRow): readonly Findi
   ];
 }
 
-function ofHold(hold: VolumeHold | undefined): readonly Finding[] {
+function ofHold(hold: VolumeHold | undefined): readonly VolumeFinding[] {
   if (hold === undefined || hold.kind === 'transient') return [];
   return [{ Kind: hold.kind, Volume: hold.volume, Message: hold.reason, Remedy: hold.remedy }];
 }
@@ -116,7 +120,7 @@ function failedOperation(
   view: StoreView,
   { id, operation }: VolumeRow,
   nowMs: number,
-): readonly Finding[] {
+): readonly VolumeFinding[] {
   if (operation?.state !== VolumeOperationState.operationFailed) return [];
   const { kind, error, endedAtMs } = operation;
   if (kind === VolumeOperationKind.operationBackup || nowMs - endedAtMs > failureShownMs) return [];
@@ -151,7 +155,7 @@ function repeatCommand(view: StoreView, id: string, operation: VolumeOperation):
 }
 
 /** Copies beside the home that hold data of their own, except those of `per-node` services. */
-function diverged(view: StoreView, row: VolumeRow): readonly Finding[] {
+function diverged(view: StoreView, row: VolumeRow): readonly VolumeFinding[] {
   const { id, home } = row;
   const hasPerNodeUser = slotsUsing(view, id).some(({ uses }) =>
     uses.some((use) => use.name === id && !isBound(use)),
@@ -170,7 +174,7 @@ function diverged(view: StoreView, row: VolumeRow): readonly Finding[] {
 }
 
 /** A pair's former copy with writes of its own. */
-function givenUp(view: StoreView, { node, copy, standing }: LeftCopy): readonly Finding[] {
+function givenUp(view: StoreView, { node, copy, standing }: LeftCopy): readonly VolumeFinding[] {
   if (standing !== 'diverged' || !isReporting(node)) return [];
   const path = shellQuote(copy.path);
   const read = copy.isImage
@@ -182,7 +186,7 @@ function givenUp(view: StoreView, { node, copy, standing }: LeftCopy): readonly 
 }
 
 /** The copies from which the volume has failed over, until their node can say whether its task wrote to them. */
-function leftBehind(view: StoreView, row: VolumeRow): readonly Finding[] {
+function leftBehind(view: StoreView, row: VolumeRow): readonly VolumeFinding[] {
   const { id, home } = row;
   return copiesOf(view, id)
     .filter(({ node, copy }) => node.id !== home.nodeId && isDown(node) && copy.isReplaceable)

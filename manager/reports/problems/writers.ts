@@ -24,7 +24,7 @@ import type { StoreView } from '../../store/view.ts';
 import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import { candidatesOf, rivalryOf, type Candidate } from '../../volumes/rules/databases/servers.ts';
 
-type Finding = Omit<VolumeProblem, 'Services'>;
+type WriterFinding = Omit<VolumeProblem, 'Services'>;
 
 /** A service with the tasks that have a node and should run. */
 interface Writer {
@@ -35,7 +35,7 @@ interface Writer {
 export function writerFindings(
   view: StoreView,
   services: readonly ServiceRow[],
-): readonly Finding[] {
+): readonly WriterFinding[] {
   const all = services.map(({ id, current: { spec } }) => ({
     id,
     spec,
@@ -60,7 +60,7 @@ export function writerFindings(
   ];
 }
 
-function setAside(view: StoreView, { id, status }: NodeRow): readonly Finding[] {
+function setAside(view: StoreView, { id, status }: NodeRow): readonly WriterFinding[] {
   return (status.description?.volumes?.databasesSetAside ?? []).map((path) =>
     path.endsWith('.log')
       ? finding(
@@ -76,7 +76,7 @@ function setAside(view: StoreView, { id, status }: NodeRow): readonly Finding[] 
   );
 }
 
-function foreignWriters(view: StoreView, task: TaskRow): readonly Finding[] {
+function foreignWriters(view: StoreView, task: TaskRow): readonly WriterFinding[] {
   const node = view.node(task.nodeId);
   if (!isReporting(node)) return [];
   return usesOfTask(view, task).flatMap(({ name, bond }) => {
@@ -92,7 +92,7 @@ function foreignWriters(view: StoreView, task: TaskRow): readonly Finding[] {
 }
 
 /** Replicas on one directory that holds a database, or that is the home of a service that is exclusive by default. */
-function secondWriters(view: StoreView, { spec, tasks }: Writer): readonly Finding[] {
+function secondWriters(view: StoreView, { spec, tasks }: Writer): readonly WriterFinding[] {
   const crowded = [...Map.groupBy(tasks, ({ nodeId }) => nodeId)]
     .filter(([, here]) => new Set(here.map(({ slot }) => slot)).size > 1)
     .map(([nodeId]) => nodeId);
@@ -110,7 +110,7 @@ function secondWriters(view: StoreView, { spec, tasks }: Writer): readonly Findi
   });
 }
 
-function forks(view: StoreView, { spec, tasks }: Writer): readonly Finding[] {
+function forks(view: StoreView, { spec, tasks }: Writer): readonly WriterFinding[] {
   const uses = tasks.flatMap((task) =>
     usesOfTask(view, task)
       .filter((use) => !isBound(use) && !use.isReadOnly && !use.isOfSlot)
@@ -148,7 +148,7 @@ function forks(view: StoreView, { spec, tasks }: Writer): readonly Finding[] {
 }
 
 /** Replicas that each have their own volume for a path of the image, once one of them holds data. */
-function imageForks(view: StoreView, { spec, tasks }: Writer): readonly Finding[] {
+function imageForks(view: StoreView, { spec, tasks }: Writer): readonly WriterFinding[] {
   const volumes = tasks.flatMap((task) =>
     imageVolumesOfTask(view, task).map((one) => ({
       ...one,
@@ -170,7 +170,7 @@ function rivals(
   view: StoreView,
   one: Writer & Candidate,
   other: Writer & Candidate,
-): Finding | readonly Finding[] {
+): WriterFinding | readonly WriterFinding[] {
   const meet = one.tasks.some(({ nodeId }) => other.tasks.some((task) => task.nodeId === nodeId));
   const rivalry = meet ? rivalryOf(view, [one], [other]) : undefined;
   if (rivalry?.isCertain !== true) return [];
@@ -181,7 +181,7 @@ function rivals(
   );
 }
 
-function finding(Volume: string, Message: string, Remedy: string): Finding {
+function finding(Volume: string, Message: string, Remedy: string): WriterFinding {
   return { Kind: 'unprotected', Volume, Message, Remedy };
 }
 

@@ -17,7 +17,7 @@ import { stackKey, type PartRow, type StackRow } from '../../store/tables/stacks
 import type { StoreView } from '../../store/view.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';
 import { backwardTransition, forwardTransition } from '../../volumes/transition/of-release.ts';
-import type { Finding } from '../../volumes/transition/transition.ts';
+import type { DataFinding } from '../../volumes/transition/transition.ts';
 import { currentData, knownImages } from '../data/rules/data-record.ts';
 import { needsOfRelease } from '../../images/placement/rules/needed-fetches.ts';
 import { faultWith } from './rules/progress.ts';
@@ -79,7 +79,7 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): R
 }
 
 /** Names the first refusal, or else all questions with the flags that answer them. */
-function causeOf(open: readonly Finding[]): string {
+function causeOf(open: readonly DataFinding[]): string {
   const refusal = open.find(({ effect }) => effect === 'refuse');
   if (refusal) return `${refusal.service} cannot be released: ${refusal.text}`;
   const flags = open.flatMap((one) =>
@@ -93,13 +93,13 @@ function causeOf(open: readonly Finding[]): string {
 }
 
 /** The plan knows only the tags if a pull takes too long. */
-function unaskedSteps({ view, stack, release }: Scope): readonly Finding[] {
+function unaskedSteps({ view, stack, release }: Scope): readonly DataFinding[] {
   const images = knownImages(view, stack.id);
   const changed = partsOf(view, release).filter(isChanged);
   const leaving = changed.flatMap(({ spec }) =>
     spec.action === PartAction.partRemove ? `${stack.id}_${spec.name}` : [],
   );
-  return changed.flatMap(({ spec: { name, service } }): Finding | [] => {
+  return changed.flatMap(({ spec: { name, service } }): DataFinding | [] => {
     const data = service && databaseData(view, stack.memory.data?.mounts ?? [], service, leaving);
     if (!data || release.data?.volumes.some((one) => one.name === data.mount.volume)) return [];
     const step = stepOf(images, data);
@@ -132,7 +132,7 @@ export function nextKeeping({ view, stack, release, nowMs }: Scope): Draft | und
   return { ...noChange, reads: [readReleases(stack), ...kept.parts.map(readStep)], ops };
 }
 
-function blocks(finding: Finding, answers: readonly string[]): boolean {
+function blocks(finding: DataFinding, answers: readonly string[]): boolean {
   return finding.effect === 'ask' ? !answers.includes(finding.id) : finding.effect === 'refuse';
 }
 

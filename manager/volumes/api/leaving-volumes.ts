@@ -22,7 +22,7 @@ import { isPaired } from '../../standby/rules/pairs.ts';
 import { leavingStandbys } from '../../standby/placement/leaving-pairs.ts';
 import { isDown } from '../../store/node-status.ts';
 
-type Verdict = Pick<LeavingVolume, 'Fate' | 'To' | 'Reason'>;
+type VolumeOutcome = Pick<LeavingVolume, 'Fate' | 'To' | 'Reason'>;
 
 /** Says what the removal of a node means for each volume that has its home or some data there. */
 export function leavingVolumes(view: StoreView, node: NodeRow): readonly LeavingVolume[] {
@@ -35,7 +35,7 @@ export function leavingVolumes(view: StoreView, node: NodeRow): readonly Leaving
       !standbys.some(({ Name }) => Name === name) &&
       volumeRow(view, name)?.home.nodeId !== node.id,
   );
-  const describe = (Name: string, verdict: Verdict | undefined): readonly LeavingVolume[] => {
+  const describe = (Name: string, verdict: VolumeOutcome | undefined): readonly LeavingVolume[] => {
     const users = slotsUsing(view, Name).map(({ service }) => service.current.spec.name);
     return verdict ? [{ Name, Services: [...new Set(users)].toSorted(), ...verdict }] : [];
   };
@@ -51,7 +51,7 @@ export function leavingVolumes(view: StoreView, node: NodeRow): readonly Leaving
 }
 
 /** Judges what a pair has left on the node, which is no volume of its engine. */
-function judgeLeft(view: StoreView, { copy, standing }: LeftCopy): Verdict | undefined {
+function judgeLeft(view: StoreView, { copy, standing }: LeftCopy): VolumeOutcome | undefined {
   const row = volumeRow(view, copy.name);
   if (row === undefined || isDown(homeNode(view, row)) || hasVanished(view, row))
     return blocked(`${copy.path} may be its last copy. See "shoal status"`);
@@ -59,11 +59,11 @@ function judgeLeft(view: StoreView, { copy, standing }: LeftCopy): Verdict | und
   return standing === 'stale' ? undefined : { Fate: 'stays', Reason };
 }
 
-function blocked(Reason: string): Verdict {
+function blocked(Reason: string): VolumeOutcome {
   return { Fate: 'blocked', Reason };
 }
 
-function judgeHome(view: StoreView, node: NodeRow, row: VolumeRow): Verdict {
+function judgeHome(view: StoreView, node: NodeRow, row: VolumeRow): VolumeOutcome {
   const recover = `give up its data with ${recoverCommands(view, row)}`;
   const hold = isPaired(row) && !isReporting(node) ? pairHold(view, row) : undefined;
   if (hold !== undefined) return blocked(holdText(hold));
@@ -81,7 +81,7 @@ function judgeHome(view: StoreView, node: NodeRow, row: VolumeRow): Verdict {
 }
 
 /** Judges a copy with data that is not a home. Undefined for the leftover of a move. */
-function judgeCopy(view: StoreView, node: NodeRow, copy: VolumeCopy): Verdict | undefined {
+function judgeCopy(view: StoreView, node: NodeRow, copy: VolumeCopy): VolumeOutcome | undefined {
   const { name } = copy;
   const row = volumeRow(view, name);
   const writers = slotsUsing(view, name).filter(({ uses }) =>
@@ -101,7 +101,11 @@ function judgeCopy(view: StoreView, node: NodeRow, copy: VolumeCopy): Verdict | 
   return judgeUnused(view, node, name);
 }
 
-function judgeFormerHome(view: StoreView, row: VolumeRow, copy: VolumeCopy): Verdict | undefined {
+function judgeFormerHome(
+  view: StoreView,
+  row: VolumeRow,
+  copy: VolumeCopy,
+): VolumeOutcome | undefined {
   const [standing, home] = [standingOf(row, copy), homeName(view, row)];
   if (standing === 'partial') return undefined;
   if (isDown(homeNode(view, row)) || hasVanished(view, row))
@@ -113,7 +117,7 @@ function judgeFormerHome(view: StoreView, row: VolumeRow, copy: VolumeCopy): Ver
     : { Fate: 'stays', Reason: `the copy on ${home} counts, though this one may differ` };
 }
 
-function judgeUnused(view: StoreView, node: NodeRow, name: string): Verdict {
+function judgeUnused(view: StoreView, node: NodeRow, name: string): VolumeOutcome {
   const row = volumeRow(view, name);
   const { foreignContainer = '' } = copyOn(node, name) ?? {};
   if (foreignContainer !== '')

@@ -6,7 +6,7 @@ import { formerNames } from './names.ts';
 import { extraReplicas } from './replicas.ts';
 import { previewVolumes } from './preview-volumes.ts';
 import { previewServers, secondServers } from './second-server.ts';
-import type { Finding, Rule, Transition } from './transition.ts';
+import type { DataFinding, Rule, Transition } from './transition.ts';
 import { unsharedVolumes } from './unshared.ts';
 import { containerData, stoppedContainers } from './container-data.ts';
 import { partialMoves, partialRestores } from './relocation.ts';
@@ -36,7 +36,7 @@ const volumeRules: Partial<Record<Transition['kind'], readonly Rule[]>> = {
 };
 
 /** Says what a change would do to data. Nothing but a second writer blocks an automatic rollback. */
-export function checkTransition(given: Transition): readonly Finding[] {
+export function checkTransition(given: Transition): readonly DataFinding[] {
   const transition = { images: knownImages(given.view, given.stack), ...given };
   const findings = (volumeRules[transition.kind] ?? rules).flatMap((rule) => [...rule(transition)]);
   if (transition.kind !== 'automatic-rollback') return findings;
@@ -50,6 +50,6 @@ export function checkVolumes(
   view: StoreView,
   kind: 'move' | 'restore',
   volumes: readonly string[],
-): readonly Finding[] {
+): readonly DataFinding[] {
   return checkTransition({ kind, view, stack: '', services: [], volumes });
 }

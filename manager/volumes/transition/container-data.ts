@@ -12,10 +12,10 @@ import {
 } from '../rules/databases/seen-databases.ts';
 import { tasksMounting, volumeRow } from '../rules/users.ts';
 import { replicasAtMost } from '../rules/databases/writers.ts';
-import type { Finding, ServiceChange, Transition } from './transition.ts';
+import type { DataFinding, ServiceChange, Transition } from './transition.ts';
 
 /** Repeats the risk of a database in a container, and asks before that container goes. It may be a cache, so nothing is refused. */
-export function* containerData(transition: Transition): Iterable<Finding> {
+export function* containerData(transition: Transition): Iterable<DataFinding> {
   const { view, services } = transition;
   for (const change of services) {
     const { name: service, before, spec } = change;
@@ -48,7 +48,7 @@ function lossText({ name, spec }: ServiceChange, found: ContainerDatabase): stri
 }
 
 /** Refuses a move or a restore, because it replaces the containers that mount the volumes. */
-export function* stoppedContainers({ view, volumes = [] }: Transition): Iterable<Finding> {
+export function* stoppedContainers({ view, volumes = [] }: Transition): Iterable<DataFinding> {
   const text = volumes
     .flatMap((name) => tasksMounting(view, name, volumeRow(view, name)?.home.nodeId ?? ''))
     .map((task) => whyKept(view, task))

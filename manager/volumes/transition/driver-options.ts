@@ -5,10 +5,10 @@ import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { mountsOf } from '../../stacks/data/rules/data-record.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf } from '../rules/copies.ts';
-import { membersOf, type Finding, type Transition } from './transition.ts';
+import { membersOf, type DataFinding, type Transition } from './transition.ts';
 
 /** Refuses options that would not be applied. Shoal does not create the volume again, because other options may lead to other data. */
-export function* changedDrivers(transition: Transition): Iterable<Finding> {
+export function* changedDrivers(transition: Transition): Iterable<DataFinding> {
   const { view, kind } = transition;
   if (kind !== 'deploy' && kind !== 'update') return;
   for (const { name: service, spec, before } of membersOf(transition)) {

@@ -27,7 +27,7 @@ import {
 import {
   declaredPaths,
   membersOf,
-  type Finding,
+  type DataFinding,
   type ServiceChange,
   type Transition,
 } from './transition.ts';
@@ -45,7 +45,7 @@ type Loss = { readonly old: DataMount } & (
 );
 
 /** Compares each service with the record of its data. */
-export function* hiddenData(transition: Transition): Iterable<Finding> {
+export function* hiddenData(transition: Transition): Iterable<DataFinding> {
   const { view, kind, services, stack } = transition;
   if (stack === '') return;
   const former = formerData(transition);
@@ -126,7 +126,7 @@ function asked(
   change: ServiceChange,
   loss: Loss,
   had: readonly DataMount[],
-): Finding | undefined {
+): DataFinding | undefined {
   const [{ view }, { name: service, action, before, spec }, { old, cause }] = [
     transition,
     change,
@@ -211,7 +211,7 @@ function undone(
   transition: Transition,
   change: ServiceChange,
   { old, cause }: Loss,
-): Finding | undefined {
+): DataFinding | undefined {
   const { view } = transition;
   if (!isStored(view, old.volume) || (cause === 'unmounted' && isStillMounted(transition, old)))
     return undefined;
@@ -225,7 +225,7 @@ function undone(
 }
 
 /** Warns of a newly mounted volume that another stack counts as its own. */
-export function* foreignVolumes(transition: Transition): Iterable<Finding> {
+export function* foreignVolumes(transition: Transition): Iterable<DataFinding> {
   const { view, stack } = transition;
   for (const { name: service, spec, before } of stack === '' ? [] : membersOf(transition)) {
     for (const { source, volumeLabels: labels } of mountsOf(spec)) {

@@ -18,7 +18,7 @@ import type { StoreView } from '../../store/view.ts';
 import {
   declaredPaths,
   membersOf,
-  type Finding,
+  type DataFinding,
   type ServiceChange,
   type Transition,
 } from './transition.ts';
@@ -34,14 +34,14 @@ import { isTranslated, replicasAtMost } from '../rules/databases/writers.ts';
 const slotsMax = 1000;
 
 /** Refuses a policy that would silently take a running task from its own copy to the home's. */
-export function* awayFromHome(transition: Transition): Iterable<Finding> {
+export function* awayFromHome(transition: Transition): Iterable<DataFinding> {
   for (const change of membersOf(transition)) yield* ownCopies(transition.view, change);
 }
 
 function* ownCopies(
   view: StoreView,
   { name: service, action, spec, before: row }: ServiceChange,
-): Iterable<Finding> {
+): Iterable<DataFinding> {
   if (row === undefined || action === 'replace' || spec.volumes === undefined) return;
   // The first replica of such a service is at the home already, and the warning about its other replicas asks for the label.
   if (firstSlotOf(row.current.spec) !== undefined) return;
@@ -60,7 +60,7 @@ function* ownCopies(
 }
 
 /** Refuses a spec whose tasks would need volumes of two nodes. */
-export function* splitHomes(transition: Transition): Iterable<Finding> {
+export function* splitHomes(transition: Transition): Iterable<DataFinding> {
   const { view } = transition;
   /** For each new volume, a volume that its first user ties it to. */
   const beside = new Map<string, VolumeRow>();

@@ -1,10 +1,10 @@
 // What a plan says about the volumes that only an image declares.
 import { imageOf } from '../../images/rules/image-fetch.ts';
 import { imageVolumesOf, unkeptPathsOf } from '../rules/slots.ts';
-import { declaredPaths, type Finding, type Transition } from './transition.ts';
+import { declaredPaths, type DataFinding, type Transition } from './transition.ts';
 
 /** Names the data that new tasks keep, and asks before they start without it. */
-export function* imageVolumes(transition: Transition): Iterable<Finding> {
+export function* imageVolumes(transition: Transition): Iterable<DataFinding> {
   const { view, services } = transition;
   for (const { name, spec, before } of services.filter(({ restarts }) => restarts)) {
     const declared = declaredPaths(transition, spec);

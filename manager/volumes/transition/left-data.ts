@@ -8,7 +8,7 @@ import { copiesOf, homeName } from '../rules/copies.ts';
 import { volumeRow } from '../rules/users.ts';
 import { hasVanished, holdsData } from '../rules/vanished.ts';
 import { databaseIn } from '../rules/databases/writers.ts';
-import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
+import { membersOf, type DataFinding, type ServiceChange, type Transition } from './transition.ts';
 import { isAtOrBelow } from '../rules/databases/seen-databases.ts';
 
 /** The record of the services that the stack no longer has, or that the transition leaves out or creates again. */
@@ -49,7 +49,7 @@ export function askToLeave(
   { name: service, spec }: ServiceChange,
   old: DataMount,
   text: string,
-): Finding {
+): DataFinding {
   const isDatabase = isAtOrBelow(old.pgdata, old.target) || databaseOf(view, spec, old);
   const finding = { service, text, hidesData: true };
   return isDatabase || isObserved(view, old.volume)

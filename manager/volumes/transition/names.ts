@@ -9,7 +9,7 @@ import { withImageMounts, imageVolumesOfStack, slotHostname } from '../rules/slo
 import { commonMounts, volumeOf } from '../rules/databases/writers.ts';
 import { replicasUnder } from '../../store/replicas.ts';
 import type { StoreView } from '../../store/view.ts';
-import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
+import { membersOf, type DataFinding, type ServiceChange, type Transition } from './transition.ts';
 import { newDataMount, Table, type DataMount } from '../../../proto/gen/objects.ts';
 import { shortName } from '../../stacks/rules/stack.ts';
 import { isJobSpec } from '../../store/job.ts';
@@ -17,7 +17,7 @@ import { askToLeave, formerData, isMountedBy, isObserved, whereIs } from './left
 import { isStored } from '../../stacks/data/rules/data-record.ts';
 
 /** Asks before a new name or host name makes a service start empty. */
-export function* formerNames(transition: Transition): Iterable<Finding> {
+export function* formerNames(transition: Transition): Iterable<DataFinding> {
   const members = membersOf(transition);
   const former = formerData(transition);
   const left = former.filter(
@@ -38,7 +38,7 @@ function* askAboutRename(
   { view, stack, services, declared = [] }: Transition,
   change: ServiceChange,
   old: DataMount,
-): Iterable<Finding> {
+): Iterable<DataFinding> {
   const { name: service, spec } = change;
   const { target, volume } = old;
   const live = services.find((one) => one.spec.name === old.service);
@@ -68,7 +68,7 @@ function* askAboutReturn(
   { name: service, spec }: ServiceChange,
   old: DataMount,
   former: readonly DataMount[],
-): Iterable<Finding> {
+): Iterable<DataFinding> {
   const { service: user, target, volume, place } = old;
   const live = services.find((one) => one.spec.name === user);
   const earlier = former.find(
@@ -95,7 +95,7 @@ function* askAboutReturn(
 }
 
 /** A stack that was removed before it had a record remembers only the names of its volumes. */
-function* askAboutUnrecorded({ view, stack, kind, services }: Transition): Iterable<Finding> {
+function* askAboutUnrecorded({ view, stack, kind, services }: Transition): Iterable<DataFinding> {
   const { volumes = [], data } = view.row(Table.stacks, stack)?.memory ?? {};
   if (kind !== 'deploy' || services.some(({ before, spec }) => before ?? spec.oneOff)) return;
   const recorded = data?.mounts ?? [];
@@ -114,7 +114,7 @@ function* askAboutUnrecorded({ view, stack, kind, services }: Transition): Itera
 function* askAboutHostname(
   { view, copied }: Transition,
   service: ServiceChange,
-): Iterable<Finding> {
+): Iterable<DataFinding> {
   const { name, spec, before } = service;
   const { env = [] } = spec.task?.container ?? {};
   const hostname = hostnameOf(view, spec);

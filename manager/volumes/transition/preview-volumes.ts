@@ -2,10 +2,10 @@ import { mountsOf } from '../../stacks/data/rules/data-record.ts';
 import { otherOwnerOf } from '../../stacks/data/rules/stack-volumes.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
 import { runsAsPreview } from '../rules/previews.ts';
-import { membersOf, type Finding, type Transition } from './transition.ts';
+import { membersOf, type DataFinding, type Transition } from './transition.ts';
 
 /** Keeps a preview's new versions off the volumes of other stacks. An external volume is shared on purpose. */
-export function* previewVolumes(transition: Transition): Iterable<Finding> {
+export function* previewVolumes(transition: Transition): Iterable<DataFinding> {
   const { kind, view, stack, expires } = transition;
   const isRunning = runsAsPreview(view, stack);
   if (kind !== 'deploy' || (expires !== true && !isRunning)) return;

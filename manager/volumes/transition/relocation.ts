@@ -2,10 +2,10 @@
 import { isHostPath } from '../rules/policy.ts';
 import { perNodeSlots, volumeRow } from '../rules/users.ts';
 import { whichVanished } from '../rules/vanished.ts';
-import type { Finding, Transition } from './transition.ts';
+import type { DataFinding, Transition } from './transition.ts';
 
 /** Refuses a move after which a service would lack some of its data. */
-export function* partialMoves({ view, volumes = [] }: Transition): Iterable<Finding> {
+export function* partialMoves({ view, volumes = [] }: Transition): Iterable<DataFinding> {
   const path = volumes.find(isHostPath);
   if (path !== undefined) {
     const text = `Shoal never moves the host path ${path}`;
@@ -20,7 +20,7 @@ export function* partialMoves({ view, volumes = [] }: Transition): Iterable<Find
 }
 
 /** Names the copies that a restore does not reach. */
-export function* partialRestores({ view, volumes = [] }: Transition): Iterable<Finding> {
+export function* partialRestores({ view, volumes = [] }: Transition): Iterable<DataFinding> {
   const isPerNode = (name: string): boolean => perNodeSlots(view, name).length > 0;
   if (volumes.some(isPerNode))
     yield {

@@ -23,11 +23,11 @@ import {
 } from '../rules/databases/writers.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { StoreView } from '../../store/view.ts';
-import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
+import { membersOf, type DataFinding, type ServiceChange, type Transition } from './transition.ts';
 import { candidatesOf, runsNoServer } from '../rules/databases/servers.ts';
 
 /** Refuses a second task on a database. What runs already is only warned about, unless the project changes that service. */
-export function* extraReplicas(transition: Transition): Iterable<Finding> {
+export function* extraReplicas(transition: Transition): Iterable<DataFinding> {
   const { view, kind } = transition;
   for (const change of membersOf(transition)) {
     const { name: service, action, before } = change;
@@ -41,7 +41,7 @@ export function* extraReplicas(transition: Transition): Iterable<Finding> {
   }
 }
 
-function commonWriters({ view, kind }: Transition, change: ServiceChange): readonly Finding[] {
+function commonWriters({ view, kind }: Transition, change: ServiceChange): readonly DataFinding[] {
   const { name: service, action, spec, before } = change;
   const isChanged = action !== 'unchanged' && action !== 'restart';
   const known = knownDatabases(view, change);

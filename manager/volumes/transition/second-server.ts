@@ -11,7 +11,7 @@ import {
 } from '../rules/databases/servers.ts';
 import { databaseByFiles, isTranslated } from '../rules/databases/writers.ts';
 import { runsAsPreview } from '../rules/previews.ts';
-import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
+import { membersOf, type DataFinding, type ServiceChange, type Transition } from './transition.ts';
 import { isAllowed } from './replicas.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { Table } from '../../../proto/gen/objects.ts';
@@ -19,7 +19,7 @@ import { dataRecord } from '../../stacks/data/rules/data-record.ts';
 import { servicesOfStack, stackOf } from '../../stacks/rules/stack.ts';
 
 /** Refuses a second server in any stack, and asks if only a path suggests one. Two that run already are only warned about. */
-export function* secondServers(transition: Transition): Iterable<Finding> {
+export function* secondServers(transition: Transition): Iterable<DataFinding> {
   const { view, kind } = transition;
   const members = membersOf(transition).filter(
     (one) => !isAllowed(one) && (kind !== 'update' || (one.before && isTranslated(one.spec))),
@@ -58,7 +58,7 @@ function* findingsOf(
   [{ name: service }, other]: readonly [ServiceChange, ServiceChange],
   { database, volume, isCertain }: Rivalry,
   old: Rivalry | undefined,
-): Iterable<Finding> {
+): Iterable<DataFinding> {
   const data = `the ${database} data in ${describeVolume(volume)}`;
   const owner = stackOf(other.spec);
   const remedy =
@@ -81,7 +81,7 @@ function* findingsOf(
 }
 
 /** Keeps a preview's server off the database of another stack's service that is stopped or removed. */
-export function* previewServers(transition: Transition): Iterable<Finding> {
+export function* previewServers(transition: Transition): Iterable<DataFinding> {
   const { view, stack, expires } = transition;
   if (expires !== true && !runsAsPreview(view, stack)) return;
   const idle = view.rows(Table.stacks).flatMap(({ id: owner }) => {

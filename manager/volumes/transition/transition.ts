@@ -49,7 +49,7 @@ export interface ServiceChange {
   readonly leavesFirst?: boolean;
 }
 
-export type Finding = {
+export type DataFinding = {
   readonly service: string;
   readonly text: string;
   /** The text names data that the service no longer sees. */
@@ -62,7 +62,7 @@ export type Finding = {
   | { readonly effect: 'ask'; readonly id: QuestionId }
 );
 
-export type Rule = (transition: Transition) => Iterable<Finding>;
+export type Rule = (transition: Transition) => Iterable<DataFinding>;
 
 /** The services that the transition gives a spec, changed or not. */
 export function membersOf({ services }: Transition): readonly ServiceChange[] {

@@ -1,9 +1,9 @@
 import { usesOfSpec } from '../rules/mounts.ts';
 import { describeVolume } from '../rules/policy.ts';
-import { membersOf, type Finding, type ServiceChange, type Transition } from './transition.ts';
+import { membersOf, type DataFinding, type ServiceChange, type Transition } from './transition.ts';
 
 /** Finds a volume that two services share under Compose, and of which one uses a separate copy on each node. Asks before that one begins to write. */
-export function* unsharedVolumes(transition: Transition): Iterable<Finding> {
+export function* unsharedVolumes(transition: Transition): Iterable<DataFinding> {
   const uses = membersOf(transition).flatMap((change) => {
     const { id, name: service, spec, volumeFacts } = change;
     return usesOfSpec({ serviceId: id, spec, slot: 1 }, spec).map((use) => ({

@@ -1,6 +1,7 @@
 // The checks of membership: node states, clocks and certificates.
 import { certificateBackdateMs } from '../../../common/pure/cluster/certificate-policy.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
+import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
 import {
   eachNode,
   fail,
@@ -10,11 +11,10 @@ import {
   onCluster,
   skip,
   warn,
-  type Finding,
   type Inspection,
   type NodeObservation,
   type Observation,
-  type Verdict,
+  type CheckResult,
 } from './observation.ts';
 
 const skewWarnMs = 2000;
@@ -28,7 +28,7 @@ const overdueShare = 0.85;
 
 const lookThere = 'run "shoal doctor" on that node';
 
-export function judgeNodeStates({ scope, nodes }: Observation): Finding[] {
+export function judgeNodeStates({ scope, nodes }: Observation): DoctorFinding[] {
   const own = nodes.flatMap((node) => nodeVerdicts(node).map((one) => on(node.name, one)));
   if (scope.kind === 'cluster') return own;
   if (scope.kind !== 'noQuorum') return [...own, onCluster(localOnly(scope))];
@@ -37,7 +37,7 @@ export function judgeNodeStates({ scope, nodes }: Observation): Finding[] {
   return [onCluster(fail(`the managers have no quorum: ${scope.error}`, fix)), ...own];
 }
 
-function nodeVerdicts(node: NodeObservation): Verdict[] {
+function nodeVerdicts(node: NodeObservation): CheckResult[] {
   const { value, error } = node.inspection;
   if (value?.facts.locked === true)
     return [fail('the node is locked', 'run "docker swarm unlock" on it')];
@@ -56,7 +56,7 @@ function nodeVerdicts(node: NodeObservation): Verdict[] {
 }
 
 /** Compares each clock with the median of all, so that the node that runs the doctor can be the wrong one. */
-export function judgeClocks({ scope, nodes }: Observation): Finding[] {
+export function judgeClocks({ scope, nodes }: Observation): DoctorFinding[] {
   if (scope.kind !== 'cluster') return [onCluster(localOnly(scope))];
   const offsets = nodes.map(({ inspection }) => inspection.value && offsetOf(inspection.value));
   const sorted = offsets.flatMap((one) => one?.offsetMs ?? []).toSorted((a, b) => a - b);
@@ -89,7 +89,7 @@ function offsetOf({ facts, askedAtMs, returnedAtMs }: Inspection): {
   return { offsetMs: (out - back) / 2, errorMs: Math.max(0, out + back) / 2 };
 }
 
-export function judgeCertificates(seen: Observation): Finding[] {
+export function judgeCertificates(seen: Observation): DoctorFinding[] {
   if (seen.scope.kind === 'noSwarm') return [onCluster(localOnly(seen.scope))];
   // A node with an expired certificate cannot respond, so use the expiry time that it last
   // reported.

@@ -9,6 +9,7 @@ import type {
   FirewallFacts,
   HostFacts,
 } from '../../../proto/gen/diagnosis.ts';
+import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
 import {
   eachNode,
   fail,
@@ -16,9 +17,8 @@ import {
   onCluster,
   skip,
   warn,
-  type Finding,
   type Observation,
-  type Verdict,
+  type CheckResult,
 } from './observation.ts';
 import { lacksWireGuard } from './tunnels.ts';
 
@@ -39,7 +39,7 @@ const noWorker = skip("the node's worker is not running");
 const noEngine = skip("the engine's part, because the engine does not answer");
 const restartEngine = 'restart the Docker Engine, for example "systemctl restart docker"';
 
-export function judgeKernels(seen: Observation): Finding[] {
+export function judgeKernels(seen: Observation): DoctorFinding[] {
   const hasEncrypted =
     seen.scope.kind === 'cluster' &&
     seen.scope.wireGuardPort !== undefined &&
@@ -83,7 +83,7 @@ function installText(program: string): string {
   return `install the package ${hostPackage(program)?.name ?? program}`;
 }
 
-export function judgeConntrack(seen: Observation): Finding[] {
+export function judgeConntrack(seen: Observation): DoctorFinding[] {
   return eachNode(seen, ({ conntrack }) => {
     // The kernel has no table until a rule needs one.
     if (conntrack === undefined) return [];
@@ -95,7 +95,7 @@ export function judgeConntrack(seen: Observation): Finding[] {
   });
 }
 
-export function judgeSubnets(seen: Observation): Finding[] {
+export function judgeSubnets(seen: Observation): DoctorFinding[] {
   if (seen.scope.kind === 'noSwarm') return [onCluster(localOnly(seen.scope))];
   return eachNode(seen, ({ dataPlane, dataPlaneError }) => {
     if (dataPlane === undefined) return [dataPlaneError === '' ? noWorker : skip(dataPlaneError)];
@@ -110,7 +110,7 @@ export function judgeSubnets(seen: Observation): Finding[] {
   });
 }
 
-export function judgeRules(seen: Observation): Finding[] {
+export function judgeRules(seen: Observation): DoctorFinding[] {
   return eachNode(seen, ({ firewall, dataPlane, dataPlaneError, engineError }) => {
     if (firewall === undefined || firewall.error !== '')
       return [skip(firewall?.error ?? 'the rules were not read')];
@@ -125,7 +125,7 @@ export function judgeRules(seen: Observation): Finding[] {
   });
 }
 
-function engineRuleVerdicts(firewall: FirewallFacts): Verdict[] {
+function engineRuleVerdicts(firewall: FirewallFacts): CheckResult[] {
   const forwarding = firewall.ipForward
     ? []
     : [fail('IP forwarding is off', 'run "sysctl -w net.ipv4.ip_forward=1"')];
@@ -142,7 +142,7 @@ function engineRuleVerdicts(firewall: FirewallFacts): Verdict[] {
   return [...forwarding, fail('the FORWARD chain does not jump to DOCKER-USER', fix)];
 }
 
-function driftVerdicts(dataPlane: DataPlaneFacts | undefined): Verdict[] {
+function driftVerdicts(dataPlane: DataPlaneFacts | undefined): CheckResult[] {
   if (dataPlane === undefined) return [noWorker];
   const { reconcileError, compareError, repairs, repairCount } = dataPlane;
   if (reconcileError !== '')
@@ -160,7 +160,7 @@ function driftVerdicts(dataPlane: DataPlaneFacts | undefined): Verdict[] {
   return [warn(`the kernel differs from the desired state, which needs ${pending}`, fix)];
 }
 
-export function judgeProxies(seen: Observation): Finding[] {
+export function judgeProxies(seen: Observation): DoctorFinding[] {
   if (seen.scope.kind === 'noSwarm') return [onCluster(localOnly(seen.scope))];
   return eachNode(seen, ({ proxy }) => {
     if (proxy === undefined) return [noWorker];
@@ -178,7 +178,7 @@ export function judgeProxies(seen: Observation): Finding[] {
   });
 }
 
-export function judgeEngines(seen: Observation): Finding[] {
+export function judgeEngines(seen: Observation): DoctorFinding[] {
   return eachNode(seen, ({ engineVersion, engineError, engineFromSnap }) => {
     const fix = 'start it, for example "systemctl start docker"';
     if (engineError !== '') return [fail(`the engine does not answer: ${engineError}`, fix)];
@@ -193,7 +193,7 @@ export function judgeEngines(seen: Observation): Finding[] {
   });
 }
 
-export function judgeDisks(seen: Observation): Finding[] {
+export function judgeDisks(seen: Observation): DoctorFinding[] {
   return eachNode(seen, ({ disks, engineError }) => [
     ...disks.flatMap(diskVerdicts),
     ...(engineError === '' ? [] : [noEngine]),
@@ -204,7 +204,7 @@ export function judgeDisks(seen: Observation): Finding[] {
  * Checks free disk space. Messages name the threshold, not the free space, so that findings of
  * several nodes can be grouped.
  */
-function diskVerdicts({ path, freeBytes, error, dataRoot, lacksInodes }: DiskFacts): Verdict[] {
+function diskVerdicts({ path, freeBytes, error, dataRoot, lacksInodes }: DiskFacts): CheckResult[] {
   if (error !== '') return [skip(error)];
   const fix = dataRoot
     ? 'free space there'

@@ -1,6 +1,7 @@
 // The check of the engines' image stores. Pushed images move between the two kinds.
 import { shortList } from '../../../common/pure/text/phrases.ts';
-import { eachNode, localOnly, onCluster, type Finding, type Observation } from './observation.ts';
+import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
+import { eachNode, localOnly, onCluster, type Observation } from './observation.ts';
 
 export function describeImageStores({ nodes }: Observation): string {
   const byStore = Map.groupBy(nodes, ({ inspection }) => inspection.value?.facts.imageStore ?? '');
@@ -13,7 +14,7 @@ export function describeImageStores({ nodes }: Observation): string {
   return `${text}, but their ids differ: ${kinds.join('; ')}`;
 }
 
-export function judgeImageStores(seen: Observation): Finding[] {
+export function judgeImageStores(seen: Observation): DoctorFinding[] {
   if (seen.scope.kind !== 'cluster') return [onCluster(localOnly(seen.scope))];
   return eachNode(seen, () => []);
 }

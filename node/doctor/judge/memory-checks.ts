@@ -1,5 +1,6 @@
 import type { UnitMemory } from '../../../proto/gen/diagnosis.ts';
-import { eachNode, warn, type Finding, type Observation, type Verdict } from './observation.ts';
+import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
+import { eachNode, warn, type Observation, type CheckResult } from './observation.ts';
 
 const mebibyte = 1024 * 1024;
 /** The least protection that must be left for a unit's code. */
@@ -7,11 +8,11 @@ const codeBytes = 16 * mebibyte;
 const effect = 'so a container that leaks memory can take the node down';
 
 /** Checks that `MemoryMin` keeps the code of the daemon and the engine in memory. */
-export function judgeMemory(seen: Observation): Finding[] {
+export function judgeMemory(seen: Observation): DoctorFinding[] {
   return eachNode(seen, ({ unitMemory }) => verdictsOf(unitMemory));
 }
 
-function verdictsOf(units: readonly UnitMemory[]): Verdict[] {
+function verdictsOf(units: readonly UnitMemory[]): CheckResult[] {
   const weak = units.filter(({ minBytes, fixedBytes }) => minBytes < fixedBytes + codeBytes);
   const wanted = (one: UnitMemory): number => (weak.includes(one) ? ampleBytes(one) : one.minBytes);
   const sliceBytes = units.reduce((sum, one) => sum + wanted(one), 0);

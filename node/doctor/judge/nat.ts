@@ -1,7 +1,7 @@
 // Tells NAT from a firewall. A node accepts VXLAN only from its peers' data path addresses, so no firewall rule repairs a translated path.
 import { addressRealm, natRemedy } from '../../../common/pure/net/path-diagnosis.ts';
 import { shortList } from '../../../common/pure/text/phrases.ts';
-import { fail, type NodeObservation, type Verdict } from './observation.ts';
+import { fail, type NodeObservation, type CheckResult } from './observation.ts';
 
 /** True for one private and one public IPv4 address. */
 export function isMixed(left: string, right: string): boolean {
@@ -14,7 +14,7 @@ export function natVerdict(
   { dataPathAddress }: NodeObservation,
   receiver: NodeObservation,
   nodes: readonly NodeObservation[],
-): Verdict | undefined {
+): CheckResult | undefined {
   const { sources = [] } = receiver;
   if (sources.includes(dataPathAddress)) return undefined;
   const known = new Set(nodes.map((node) => node.dataPathAddress));

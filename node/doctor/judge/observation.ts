@@ -96,38 +96,39 @@ export interface Observation {
   readonly managerPorts: readonly ManagerPort[];
 }
 
-/** A doctor finding, before identical findings of several nodes are grouped. */
-export type Finding = DoctorFinding;
-
 /** A finding of one node, before its name is added. */
-export type Verdict = Pick<Finding, 'Status' | 'Message' | 'Fix'>;
+export type CheckResult = Pick<DoctorFinding, 'Status' | 'Message' | 'Fix'>;
 
-export function fail(message: string, fix: string): Verdict {
+export function fail(message: string, fix: string): CheckResult {
   return { Status: 'fail', Message: message, Fix: fix };
 }
 
-export function warn(message: string, fix: string): Verdict {
+export function warn(message: string, fix: string): CheckResult {
   return { Status: 'warn', Message: message, Fix: fix };
 }
 
-export function skip(reason: string, fix = ''): Verdict {
+export function skip(reason: string, fix = ''): CheckResult {
   return { Status: 'skipped', Message: `not checked: ${reason}`, Fix: fix };
 }
 
 /** Attributes a verdict to a node. @param from the senders, for a finding about paths to `node` */
-export function on(node: string, verdict: Verdict, from: readonly string[] = []): Finding {
+export function on(
+  node: string,
+  verdict: CheckResult,
+  from: readonly string[] = [],
+): DoctorFinding {
   const { Status, Message, Fix } = verdict;
   return { Status, Nodes: [node], From: from, Message, Fix };
 }
 
-export function onCluster({ Status, Message, Fix }: Verdict): Finding {
+export function onCluster({ Status, Message, Fix }: CheckResult): DoctorFinding {
   return { Status, Nodes: [], From: [], Message, Fix };
 }
 
-export const noAnswer: Verdict = skip('the node did not answer');
+export const noAnswer: CheckResult = skip('the node did not answer');
 
 /** Explains why the doctor checks only this node. */
-export function localOnly({ kind }: Scope): Verdict {
+export function localOnly({ kind }: Scope): CheckResult {
   if (kind === 'noSwarm') return skip('this node is not in a swarm');
   if (kind === 'noQuorum') return skip('the managers have no quorum');
   return skip('only a manager can ask other nodes', 'run "shoal doctor" on a manager');
@@ -136,8 +137,8 @@ export function localOnly({ kind }: Scope): Verdict {
 /** Applies a check to each node's inspection results. A node without results is skipped. */
 export function eachNode(
   { nodes }: Observation,
-  judge: (facts: HostFacts, node: NodeObservation) => readonly Verdict[],
-): Finding[] {
+  judge: (facts: HostFacts, node: NodeObservation) => readonly CheckResult[],
+): DoctorFinding[] {
   return nodes.flatMap((node) => {
     const facts = node.inspection.value?.facts;
     return (facts === undefined ? [noAnswer] : judge(facts, node)).map((one) => on(node.name, one));

@@ -2,6 +2,7 @@
 import { peerPort, tunnelDevice } from '../../../common/pure/net/data-plane.ts';
 import { shortList } from '../../../common/pure/text/phrases.ts';
 import { newProbeArrival, type ProbeArrival } from '../../../proto/gen/diagnosis.ts';
+import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
 import { isMixed, natVerdict } from './nat.ts';
 import {
   eachNode,
@@ -12,10 +13,9 @@ import {
   onCluster,
   skip,
   warn,
-  type Finding,
   type NodeObservation,
   type Observation,
-  type Verdict,
+  type CheckResult,
 } from './observation.ts';
 import { networkMtuRemedy, portRemedy } from '../../../common/pure/net/path-diagnosis.ts';
 import { hasTunnel, isSpareTunnel, lacksWireGuard, noWireGuard, reportedMtu } from './tunnels.ts';
@@ -28,7 +28,7 @@ interface Path {
   readonly arrival: ProbeArrival | undefined;
 }
 
-export function judgeManagerPorts(seen: Observation): Finding[] {
+export function judgeManagerPorts(seen: Observation): DoctorFinding[] {
   const isUnknown = seen.scope.kind !== 'cluster' && seen.managerPorts.length === 0;
   if (isUnknown) return [onCluster(localOnly(seen.scope))];
   const closed = seen.managerPorts.flatMap(({ address, manager, isConsensus }) => {
@@ -60,7 +60,7 @@ export function judgeManagerPorts(seen: Observation): Finding[] {
   return [...closed, ...eachNode(seen, () => [])];
 }
 
-export function judgeDataPorts({ scope, nodes }: Observation): Finding[] {
+export function judgeDataPorts({ scope, nodes }: Observation): DoctorFinding[] {
   if (scope.kind !== 'cluster') return [onCluster(localOnly(scope))];
   const { vxlanPort, wireGuardPort } = scope;
   const capable = nodes.filter((node) => !lacksWireGuard(scope, node));
@@ -102,7 +102,7 @@ function deadTunnels(
   node: NodeObservation,
   nodes: readonly NodeObservation[],
   port: number,
-): Finding[] {
+): DoctorFinding[] {
   const paths = pathsTo(node, nodes, port);
   const dead = paths.filter(({ sender, arrival }) => !arrival && !hasTunnel(sender, node));
   const groups = Map.groupBy(dead, ({ sender }) => isSpareTunnel(sender, node, nodes));
@@ -122,7 +122,7 @@ function behindNat(
   node: NodeObservation,
   nodes: readonly NodeObservation[],
   port: number,
-): Finding[] {
+): DoctorFinding[] {
   const paths = pathsTo(node, nodes, port);
   const lost = paths.filter(({ arrival }) => arrival === undefined);
   const byCause = Map.groupBy(lost, ({ sender }) => natVerdict(sender, node, nodes)?.Message);
@@ -142,7 +142,7 @@ function silence(
   node: NodeObservation,
   nodes: readonly NodeObservation[],
   port: number,
-): Finding[] {
+): DoctorFinding[] {
   const reaches = (sender: NodeObservation, { received }: NodeObservation): boolean =>
     received?.value?.some((one) => one.port === port && one.source === sender.dataPathAddress) ===
     true;
@@ -156,7 +156,7 @@ function silence(
   return [on(node.name, fail(message, fix), from)];
 }
 
-function ownPortVerdicts(node: NodeObservation, vxlanPort: number): Verdict[] {
+function ownPortVerdicts(node: NodeObservation, vxlanPort: number): CheckResult[] {
   const facts = node.inspection.value?.facts;
   if (facts === undefined) return [];
   if (node.dataPathAddress === '')
@@ -172,7 +172,7 @@ function ownPortVerdicts(node: NodeObservation, vxlanPort: number): Verdict[] {
   return [fail(`another program holds ${vxlanPort}/udp, which VXLAN needs`, fix)];
 }
 
-export function judgeMtu({ scope, nodes }: Observation): Finding[] {
+export function judgeMtu({ scope, nodes }: Observation): DoctorFinding[] {
   if (scope.kind !== 'cluster') return [onCluster(localOnly(scope))];
   return nodes.flatMap((node) => {
     const tunnelPort = scope.isEncrypted === true ? scope.wireGuardPort : undefined;
@@ -202,7 +202,7 @@ function mtuVerdicts(
   receiver: NodeObservation,
   paths: readonly Path[],
   all: readonly Path[],
-): Verdict[] {
+): CheckResult[] {
   const arrival = paths[0]?.arrival;
   if (arrival === undefined)
     return [skip(`the VXLAN port is blocked from ${sendersText(paths, all)}`)];
@@ -233,7 +233,7 @@ function pathsTo(
 }
 
 /** Why paths to or from the node were not measured. */
-function gaps(node: NodeObservation, nodes: readonly NodeObservation[]): Verdict[] {
+function gaps(node: NodeObservation, nodes: readonly NodeObservation[]): CheckResult[] {
   const { inspection, sent, received } = node;
   if (nodes.length === 1 || (sent?.value !== undefined && received?.value !== undefined)) return [];
   if (inspection.error !== undefined) return [noAnswer];

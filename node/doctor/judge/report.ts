@@ -1,4 +1,9 @@
-import type { DoctorCheck, DoctorReport, DoctorStatus } from '../../../proto/http/doctor-report.ts';
+import type {
+  DoctorCheck,
+  DoctorReport,
+  DoctorStatus,
+  DoctorFinding,
+} from '../../../proto/http/doctor-report.ts';
 import { judgeCertificates, judgeClocks, judgeNodeStates } from './cluster-checks.ts';
 import {
   judgeConntrack,
@@ -11,7 +16,7 @@ import {
 } from './host-checks.ts';
 import { describeImageStores, judgeImageStores } from './image-stores.ts';
 import { judgeMemory } from './memory-checks.ts';
-import type { Finding, Observation } from './observation.ts';
+import type { Observation } from './observation.ts';
 import { judgeDataPorts, judgeManagerPorts, judgeMtu } from './path-checks.ts';
 import { describeKernels, judgeDrbd } from './standby-checks.ts';
 import { judgeDns, judgeOverlay } from './traffic-checks.ts';
@@ -19,7 +24,7 @@ import { judgeDns, judgeOverlay } from './traffic-checks.ts';
 type Check = readonly [
   name: string,
   description: string | ((seen: Observation) => string),
-  (seen: Observation) => Finding[],
+  (seen: Observation) => DoctorFinding[],
 ];
 
 const checks: readonly Check[] = [
@@ -67,7 +72,7 @@ export function reportOf(seen: Observation): DoctorReport {
   };
 }
 
-function grouped(findings: readonly Finding[]): Finding[] {
+function grouped(findings: readonly DoctorFinding[]): DoctorFinding[] {
   const groups = Map.groupBy(findings, ({ Status, Message, Fix }) =>
     JSON.stringify([Status, Message, Fix]),
   );

@@ -1,8 +1,9 @@
 // The part of the check `kernel` that concerns standbys. A node without a pair needs no DRBD.
 import { missingDrbdText } from '../../../common/pure/host/newest-kernel.ts';
-import { fail, on, type Finding, type Observation } from './observation.ts';
+import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
+import { fail, on, type Observation } from './observation.ts';
 
-export function judgeDrbd({ nodes }: Observation): Finding[] {
+export function judgeDrbd({ nodes }: Observation): DoctorFinding[] {
   return nodes.flatMap(({ name, hasPairs, standbyError, inspection: { value } }) => {
     if (hasPairs !== true || value === undefined) return [];
     if (standbyError)

@@ -3,6 +3,7 @@ import { dnsPort, routedBridgePrefix, tunnelDevice } from '../../../common/pure/
 import { keepRuleAdvice } from '../../../common/pure/net/input-rules.ts';
 import { shortList } from '../../../common/pure/text/phrases.ts';
 import { TraceStage, type TrafficProbe } from '../../../proto/gen/diagnosis.ts';
+import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
 import {
   fail,
   localOnly,
@@ -10,10 +11,9 @@ import {
   on,
   onCluster,
   skip,
-  type Finding,
   type NodeObservation,
   type Observation,
-  type Verdict,
+  type CheckResult,
 } from './observation.ts';
 import { isSpareTunnel, lacksWireGuard, noWireGuard, stageOn } from './tunnels.ts';
 
@@ -35,7 +35,7 @@ const unsent = 'the probes did not reach the bridge';
 export function trafficObstacle({
   inspection,
   dataPathAddress,
-}: NodeObservation): Verdict | undefined {
+}: NodeObservation): CheckResult | undefined {
   const facts = inspection.value?.facts;
   if (facts === undefined) return noAnswer;
   if (facts.engineError !== '') return skip('the engine does not answer');
@@ -43,7 +43,7 @@ export function trafficObstacle({
   return skip('the node cannot run overlay networks');
 }
 
-export function judgeOverlay({ scope, nodes }: Observation): Finding[] {
+export function judgeOverlay({ scope, nodes }: Observation): DoctorFinding[] {
   if (scope.kind !== 'cluster') return [onCluster(localOnly(scope))];
   if (nodes.length === 1) return [];
   const byId = new Map(nodes.map((node) => [node.id, node]));
@@ -79,7 +79,7 @@ export function judgeOverlay({ scope, nodes }: Observation): Finding[] {
 }
 
 /** @param group losses on one node that have one cause */
-function overlayFindings(group: readonly Loss[]): Finding[] {
+function overlayFindings(group: readonly Loss[]): DoctorFinding[] {
   const [first] = group;
   if (first === undefined) return [];
   const { node, direction, stage, probe } = first;
@@ -121,7 +121,7 @@ function overlayCause({ node, direction, stage }: Loss): [fate: string, fix: str
   ];
 }
 
-export function judgeDns({ scope, nodes }: Observation): Finding[] {
+export function judgeDns({ scope, nodes }: Observation): DoctorFinding[] {
   if (scope.kind !== 'cluster') return [onCluster(localOnly(scope))];
   return nodes.flatMap((node) => {
     const losses = (node.traffic?.value?.probes ?? [])
@@ -136,7 +136,7 @@ export function judgeDns({ scope, nodes }: Observation): Finding[] {
 }
 
 /** @param group losses on one node that have one cause */
-function dnsVerdicts(group: readonly Loss[]): Verdict[] {
+function dnsVerdicts(group: readonly Loss[]): CheckResult[] {
   const [first] = group;
   if (first === undefined) return [];
   const { node, stage, probe } = first;
@@ -156,7 +156,7 @@ function dnsVerdicts(group: readonly Loss[]): Verdict[] {
 }
 
 /** What was not tested on the node. */
-function gaps(node: NodeObservation): Verdict[] {
+function gaps(node: NodeObservation): CheckResult[] {
   const { traffic } = node;
   if (traffic === undefined) return [trafficObstacle(node) ?? noAnswer];
   if (traffic.error !== undefined) return [skip(traffic.error)];

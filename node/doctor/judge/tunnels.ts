@@ -1,8 +1,10 @@
 // Judges the WireGuard tunnels of an encrypted cluster by what passes through them. A probe from outside never reaches a node behind NAT.
 import { TraceStage, type TrafficProbe } from '../../../proto/gen/diagnosis.ts';
-import { skip, type NodeObservation, type Observation, type Verdict } from './observation.ts';
+import { skip, type NodeObservation, type Observation, type CheckResult } from './observation.ts';
 
-export const noWireGuard: Verdict = skip('the node cannot use WireGuard: see the check "kernel"');
+export const noWireGuard: CheckResult = skip(
+  'the node cannot use WireGuard: see the check "kernel"',
+);
 
 /** Such a node has no tunnels, so its lost probes say nothing about firewalls or routes. */
 export function lacksWireGuard(scope: Observation['scope'], node: NodeObservation): boolean {

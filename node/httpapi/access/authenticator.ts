@@ -31,7 +31,7 @@ export interface Attempt {
   readonly address: string;
 }
 
-export type Verdict =
+export type Authentication =
   | { readonly kind: 'accepted'; readonly token: TokenView; readonly credential: Credential }
   | { readonly kind: 'refused'; readonly response: Response };
 
@@ -47,7 +47,7 @@ export class Authenticator {
   }
 
   /** A bearer token wins over a client certificate. */
-  async authenticate(attempt: Attempt, signal: AbortSignal): Promise<Verdict> {
+  async authenticate(attempt: Attempt, signal: AbortSignal): Promise<Authentication> {
     if (isCrossSite(attempt.headers))
       return refused(messageReply(403, 'the remote API refuses requests from other sites'));
     const credential = credentialOf(attempt);
@@ -94,7 +94,7 @@ export class Authenticator {
     return true;
   }
 
-  #tooMany(): Verdict {
+  #tooMany(): Authentication {
     const seconds = Math.ceil((this.#windowEndsAtMs - this.#parts.clock.nowMs()) / 1000);
     const response = messageReply(429, `too many failed logins; try again in ${seconds} seconds`);
     return refused(withHeaders(response, [['retry-after', String(seconds)]]));
@@ -115,11 +115,11 @@ function isCrossSite(headers: Headers): boolean {
   return origin !== undefined && origin !== `https://${headers.get('host') ?? ''}`;
 }
 
-function unauthorized(message: string): Verdict {
+function unauthorized(message: string): Authentication {
   return refused(withHeaders(messageReply(401, message), [['www-authenticate', 'Bearer']]));
 }
 
 /** Closes the connection, so that the server reads no body from a caller that it does not know. */
-function refused(response: Response): Verdict {
+function refused(response: Response): Authentication {
   return { kind: 'refused', response: withHeaders(response, [['connection', 'close']]) };
 }

@@ -21,7 +21,7 @@ export interface Passwords {
 }
 
 /** Undefined admits the request. */
-export type Verdict = LocalResponse | undefined;
+export type AuthRefusal = LocalResponse | undefined;
 
 /** The users of one secret. */
 interface UserList {
@@ -57,7 +57,11 @@ export class BasicAuth {
   }
 
   /** Judges a request's header lines, and removes the credentials from them. The verdict is a promise for credentials that are not known yet. */
-  check(secretId: string, fields: { passed: string }, client: string): Verdict | Promise<Verdict> {
+  check(
+    secretId: string,
+    fields: { passed: string },
+    client: string,
+  ): AuthRefusal | Promise<AuthRefusal> {
     const list = this.#lists.get(secretId);
     if (list === undefined) return refusal(503, 'this node does not have the users of the route');
     const encoded = authorization.exec(fields.passed)?.[1] ?? '';

@@ -7,7 +7,7 @@ import { RateLimiter } from '../../dataplane/http/rate-limiter.ts';
 import type { Refusals } from '../../dataplane/http/refusals.ts';
 import type { Forward, Router } from '../../dataplane/http/router.ts';
 import { Tally } from '../../dataplane/http/tally.ts';
-import { BasicAuth, type Passwords, type Verdict } from './basic-auth.ts';
+import { BasicAuth, type Passwords, type AuthRefusal } from './basic-auth.ts';
 import { ClientLimits } from './client-limits.ts';
 
 const noGuards = newRouteGuards();
@@ -15,9 +15,9 @@ const noGuards = newRouteGuards();
 /** What remains to be enforced on a request that the guards have not refused. */
 export interface Pass {
   /** The result of a password check. No task may get the request before it. */
-  readonly verdict: Promise<Verdict> | undefined;
+  readonly verdict: Promise<AuthRefusal> | undefined;
   /** Counts body bytes. Returns the refusal once there are too many. */
-  addBody(bytes: number): Verdict;
+  addBody(bytes: number): AuthRefusal;
   /** Called once, when the request has ended. */
   release(): void;
 }
@@ -65,7 +65,7 @@ export class Guards {
       if (connections > 0) this.#connections.release(key);
       if (isCounted) this.clients.endRequest(client);
     };
-    let verdict: Verdict | Promise<Verdict>;
+    let verdict: AuthRefusal | Promise<AuthRefusal>;
     if (isRelayed && !isCounted)
       verdict = refusals.refuse('client-requests', { client: origin.address });
     else if (guards.authSecret !== '')
@@ -74,7 +74,7 @@ export class Guards {
       release();
       return verdict;
     }
-    const addBody = (bytes: number): Verdict => {
+    const addBody = (bytes: number): AuthRefusal => {
       bodyBytesLeft -= bytes;
       return bodyBytesLeft < 0 ? refusals.refuse('max-body') : undefined;
     };

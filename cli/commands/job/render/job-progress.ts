@@ -1,7 +1,7 @@
 import { shortId } from '../../../../common/pure/ids.ts';
 import type { Job } from '../../../../proto/http/jobs.ts';
 import { countSlots, tasksOfRun } from './jobs.ts';
-import { reportedSlotsMax, type Verdict } from '../../service/render/progress.ts';
+import { reportedSlotsMax, type ProgressOutcome } from '../../service/render/progress.ts';
 import type { TaskView } from '../../../render/views.ts';
 
 export interface RunObservation {
@@ -16,7 +16,7 @@ export interface RunObservation {
 /** Describes the present state of a run, and says whether the wait for it is over. */
 export function runProgress(seen: RunObservation): {
   readonly lines: readonly string[];
-  readonly verdict: Verdict;
+  readonly verdict: ProgressOutcome;
 } {
   const { job, iteration } = seen;
   const tasks = tasksOfRun(seen.tasks, iteration);

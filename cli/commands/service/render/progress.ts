@@ -58,7 +58,7 @@ export type Ending =
   /** An update or rollback is paused, so tasks of both specs exist. */
   | { readonly kind: 'stoppedHalfway'; readonly message: string };
 
-export type Verdict = { readonly kind: 'waiting' } | Ending;
+export type ProgressOutcome = { readonly kind: 'waiting' } | Ending;
 
 export interface ProgressStep {
   readonly progress: Progress;
@@ -68,7 +68,7 @@ export interface ProgressStep {
   readonly slots: readonly SlotView[];
   /** The desired number of slots. */
   readonly wanted: number;
-  readonly verdict: Verdict;
+  readonly verdict: ProgressOutcome;
 }
 
 export interface Observation {

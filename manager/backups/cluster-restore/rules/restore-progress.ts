@@ -44,11 +44,11 @@ export interface RestoreScope {
   readonly nowMs: number;
 }
 
-type Verdict = Omit<RestoreStep, 'Name'>;
+type StepStatus = Omit<RestoreStep, 'Name'>;
 
-const working = (Detail: string): Verdict => ({ State: 'working', Detail });
-const done = (Detail: string): Verdict => ({ State: 'done', Detail });
-const failed = (Detail: string): Verdict => ({ State: 'failed', Detail });
+const working = (Detail: string): StepStatus => ({ State: 'working', Detail });
+const done = (Detail: string): StepStatus => ({ State: 'done', Detail });
+const failed = (Detail: string): StepStatus => ({ State: 'failed', Detail });
 
 export function restoreProgress(scope: RestoreScope): ClusterRestoreProgress {
   const { restore } = scope;
@@ -88,7 +88,7 @@ function stepsOf(scope: RestoreScope): readonly RestoreStep[] {
   ];
 }
 
-function nodesVerdict({ view, restore }: RestoreScope): Verdict {
+function nodesVerdict({ view, restore }: RestoreScope): StepStatus {
   if (restore.stage !== RestoreStage.stageNodes) {
     const fates = restore.formerNodes.map(({ name, successorId }) =>
       successorId === ''
@@ -105,14 +105,14 @@ function nodesVerdict({ view, restore }: RestoreScope): Verdict {
   );
 }
 
-function contentsVerdict({ stage, error, gaps }: ClusterRestore): Verdict {
+function contentsVerdict({ stage, error, gaps }: ClusterRestore): StepStatus {
   if (stage === RestoreStage.stageContents)
     return working(error === '' ? 'restoring' : `trying again: ${error}`);
   if (gaps.length === 0) return done('restored');
   return failed(`${gaps.join('; ')}: upload them with "shoal deploy" or "shoal push"`);
 }
 
-export function volumeVerdict(view: StoreView, entry: RestoredVolume): Verdict {
+export function volumeVerdict(view: StoreView, entry: RestoredVolume): StepStatus {
   const row = volumeRow(view, entry.name);
   if (row === undefined) return done('was removed');
   const hold = lostHomeHold(view, row);
@@ -143,7 +143,7 @@ export function volumeVerdict(view: StoreView, entry: RestoredVolume): Verdict {
   return done(`uses the copy on ${home}${instead}`);
 }
 
-export function serviceVerdict(scope: RestoreScope, service: ServiceRow): Verdict {
+export function serviceVerdict(scope: RestoreScope, service: ServiceRow): StepStatus {
   const { view, restore, nowMs } = scope;
   if (restore.heldServiceIds.includes(service.id)) {
     const stuck = awaitedDumps(view, service).find((dump) => dumpGap(view, dump));

@@ -5,7 +5,7 @@ import {
   type Progress,
   startProgress,
   stepProgress,
-  type Verdict,
+  type ProgressOutcome,
 } from '../../../../cli/commands/service/render/progress.ts';
 import { readService, readTask } from '../../../../cli/render/views.ts';
 import { serviceJson, taskJson, type TaskFacts } from '../../../lib/cli/cli-objects.ts';
@@ -22,9 +22,9 @@ function watch(
   replicas: number,
   looks: readonly Look[],
   isRollbackWanted = false,
-): { lines: string[]; verdict: Verdict } {
+): { lines: string[]; verdict: ProgressOutcome } {
   let progress: Progress = startProgress;
-  let verdict: Verdict = { kind: 'waiting' };
+  let verdict: ProgressOutcome = { kind: 'waiting' };
   const lines: string[] = [];
   for (const { atMs, tasks, update, message = 'task died', spec = {} } of looks) {
     expect(verdict.kind).toBe('waiting');
