@@ -27,7 +27,7 @@ const projects: readonly Project[] = [
     testTimeoutMs: 300_000,
     sequential: tier !== 'hosts',
     // Its four hosts need both cores of a small machine.
-    alone: 'test/e2e/smoke.test.ts',
+    alone: 'test/e2e/cluster-features.test.ts',
   },
   { name: 'bench', testTimeoutMs: 600_000, sequential: true },
 ];

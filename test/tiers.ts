@@ -5,7 +5,7 @@ import { join, matchesGlob } from 'node:path';
 const root = join(import.meta.dirname, '..');
 
 /** The files of `npm test`. `npm run test:hosts` runs the others. */
-const quick = ['test/{tidy,unit,conformance}/**', 'test/e2e/main-job.test.ts'];
+const quick = ['test/{tidy,unit,conformance}/**', 'test/e2e/core-workflow.test.ts'];
 
 /** Files that have tests only if SHOAL_BENCH_LIFE_SIZE names variants. */
 const lifeSizeOnly = ['test/bench/life-size-edit.test.ts'];

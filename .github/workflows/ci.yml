@@ -36,7 +36,7 @@ jobs:
       - run: bash .ci/run
 
   # Without a container, so that Shoal meets Ubuntu's own nft, ip and AppArmor, and the runner's engine.
-  main-job:
+  core-workflow:
     strategy:
       fail-fast: false
       matrix:
@@ -50,7 +50,7 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - run: sudo env "PATH=$PATH" CI=true sh test/run.sh quick main-job
+      - run: sudo env "PATH=$PATH" CI=true sh test/run.sh quick core-workflow
 
   # The build fails on a dead link, and on anything that a page loads from another site.
   site:

@@ -16,9 +16,9 @@ import { cloudflareSteps } from './recipes/cloudflare-steps.ts';
 import { githubSteps } from './recipes/github-steps.ts';
 import { secretSteps } from './recipes/secret-steps.ts';
 import { signOnSteps } from './recipes/sign-on-steps.ts';
-import { sharedCluster } from './smoke/cluster.ts';
-import { until } from './smoke/mesh-service.ts';
-import { gunicornSteps } from './smoke/server-steps.ts';
+import { sharedCluster } from './cluster-features/cluster.ts';
+import { until } from './cluster-features/mesh-service.ts';
+import { gunicornSteps } from './cluster-features/server-steps.ts';
 
 const patiently = { timeout: 60_000, interval: 100 };
 const cluster = sharedCluster();

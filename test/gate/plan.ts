@@ -23,10 +23,10 @@ const projects = ['tidy', 'unit', 'conformance', 'sim', 'integration', 'e2e', 'b
 export const lists = {
   /** What depends on the version of the engine or the client: the API, images, builds, logs, DNS and firewall rules. */
   'current-engine': [
-    'e2e/{smoke,careless,project-data,upgrade,as-swarm-mode}',
+    'e2e/{cluster-features,site-deploys,project-data,upgrade,as-swarm-mode}',
     'e2e/{api-answers,as-compose,attachable-networks,build,encrypted-networks,engine-disk}.long',
-    'e2e/{image-stores,images,import-swarm,names,one-node,pass-through,service-logs}.long',
-    'e2e/{small-disks,team,userns-remap}.long',
+    'e2e/{image-stores,images,import-swarm,dns-names,one-node,pass-through,service-logs}.long',
+    'e2e/{small-disks,stack-operations,userns-remap}.long',
     'integration/common/platform/engine/client.long',
     'integration/httpapi/docker-{client,engine.long}',
     'integration/worker/{build-cache,network/data-plane,backups/pauses}.long',
@@ -44,9 +44,9 @@ export const lists = {
   ],
   currentEngineOnly: [
     // Their long steps build on the steps that CI has run on the default engine.
-    'e2e/{smoke,careless,project-data,upgrade}',
+    'e2e/{cluster-features,site-deploys,project-data,upgrade}',
     // Some of their steps need the containerd image store.
-    'e2e/{image-stores,small-disks,team}.long',
+    'e2e/{image-stores,small-disks,stack-operations}.long',
     // CI tests builds, encryption, the API and the Compose verbs on the default engine.
     'e2e/{api-answers,as-compose,build,encrypted-networks}.long',
   ],
@@ -61,8 +61,8 @@ export const lists = {
   heavy: ['e2e/{servers,servers-clients,standby*}.long', 'bench/**/*'],
   /** These may take two hours instead of 30 minutes. */
   slow: [
-    'e2e/{smoke,careless,project-data,upgrade}',
-    'e2e/{servers*,standby*,internet,slow,small-disks,team,tutorial,lost-managers}.long',
+    'e2e/{cluster-features,site-deploys,project-data,upgrade}',
+    'e2e/{servers*,standby*,public-networks,slow-hosts,small-disks,stack-operations,tutorial,lost-managers}.long',
   ],
 };
 

@@ -38,6 +38,8 @@ test('two cores leave out no file, and one core only one', () => {
 test("a result depends on the product and the test's steps, and not on the changelog", () => {
   const product = ['cli/shoal', 'package-lock.json', 'proto/specs.proto'];
   expect([...product, 'CHANGELOG.md', 'test/run.sh'].filter(isProduct)).toEqual(product);
-  expect(withSteps('test/e2e/smoke.test.ts')).toContain('test/e2e/smoke/usage-step.ts');
+  expect(withSteps('test/e2e/cluster-features.test.ts')).toContain(
+    'test/e2e/cluster-features/usage-step.ts',
+  );
   expect(withSteps('test/e2e/tutorial.long.test.ts')).toContain('docs/start/tutorial.md');
 });

@@ -8,7 +8,7 @@ import type { Host } from '../../integration/testbed/host.ts';
 import { outsideAddress } from '../../integration/testbed/network.ts';
 import { Pebble } from '../../lib/peers/pebble.ts';
 import { runCommand } from '../lib/clients.ts';
-import type { Cluster } from '../smoke/cluster.ts';
+import type { Cluster } from '../cluster-features/cluster.ts';
 
 const patiently = { timeout: 60_000, interval: 250 };
 const healthPath = '/.well-known/shoal/health';

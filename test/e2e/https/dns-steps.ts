@@ -6,7 +6,7 @@ import { outsideAddress as address } from '../../integration/testbed/network.ts'
 import { startNamed, type Named } from '../../lib/peers/named.ts';
 import { Pebble } from '../../lib/peers/pebble.ts';
 import { runCommand } from '../lib/clients.ts';
-import type { Cluster } from '../smoke/cluster.ts';
+import type { Cluster } from '../cluster-features/cluster.ts';
 
 const patiently = { timeout: 45_000, interval: 500 };
 const zone = 'corp.test';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 
 import { runCommand } from '../lib/clients.ts';
-import type { Cluster } from '../smoke/cluster.ts';
+import type { Cluster } from '../cluster-features/cluster.ts';
 import { oauth2ProxyService } from './host-service.ts';
 
 const slow = { timeout: 240_000 };

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { outsideAddress } from '../../integration/testbed/network.ts';
 import { axeViolations, Chromium, follow, submitToken } from '../../lib/peers/browser.ts';
 import { outputOf, runCommand } from '../lib/clients.ts';
-import type { Cluster } from '../smoke/cluster.ts';
-import { until } from '../smoke/mesh-service.ts';
+import type { Cluster } from '../cluster-features/cluster.ts';
+import { until } from '../cluster-features/mesh-service.ts';
 import { oauth2ProxyService, siteService } from './host-service.ts';
 
 const patiently = { timeout: 60_000, interval: 200 };

@@ -6,7 +6,7 @@ import { outsideAddress } from '../../integration/testbed/network.ts';
 import { selfSignedPem } from '../../lib/worker/route-certificates.ts';
 import { readText } from '../../tidy/repository.ts';
 import { siteService } from '../https/host-service.ts';
-import type { Cluster } from '../smoke/cluster.ts';
+import type { Cluster } from '../cluster-features/cluster.ts';
 import { Reader } from './reader.ts';
 
 const patiently = { timeout: 60_000, interval: 200 };

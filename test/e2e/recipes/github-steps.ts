@@ -7,7 +7,7 @@ import { runWorkflow } from '../../lib/github-runner.ts';
 import { stepsOf } from '../../lib/page-steps.ts';
 import { readText, repositoryFiles, root } from '../../tidy/repository.ts';
 import { outputOf } from '../lib/clients.ts';
-import type { Cluster } from '../smoke/cluster.ts';
+import type { Cluster } from '../cluster-features/cluster.ts';
 import { Reader } from './reader.ts';
 
 const patiently = { timeout: 60_000, interval: 200 };

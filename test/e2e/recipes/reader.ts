@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import { isAsShown, stepsOf } from '../../lib/page-steps.ts';
 import { type CommandResult, outputOf, runCommand } from '../lib/clients.ts';
 import { clientEnvironment } from '../lib/shell-service.ts';
-import type { Cluster } from '../smoke/cluster.ts';
+import type { Cluster } from '../cluster-features/cluster.ts';
 
 interface StandIns {
   /** Keys that are merged into the page's Compose files, by project and service. */

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 
 import { readText } from '../../tidy/repository.ts';
-import type { Cluster } from '../smoke/cluster.ts';
+import type { Cluster } from '../cluster-features/cluster.ts';
 import { Reader } from './reader.ts';
 
 const op = `#!/bin/sh -e

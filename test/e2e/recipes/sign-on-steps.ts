@@ -4,8 +4,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { Chromium } from '../../lib/peers/browser.ts';
 import { readText } from '../../tidy/repository.ts';
 import { oauth2ProxyService, siteService } from '../https/host-service.ts';
-import type { Cluster } from '../smoke/cluster.ts';
-import { until } from '../smoke/mesh-service.ts';
+import type { Cluster } from '../cluster-features/cluster.ts';
+import { until } from '../cluster-features/mesh-service.ts';
 import { Reader } from './reader.ts';
 
 /** The stand-in has no discovery document. */

@@ -2,7 +2,7 @@ import { readFile, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 import { installClient } from '../../bench/cli/install.ts';
-import { startFronts } from '../../e2e/careless/registry-fronts.ts';
+import { startFronts } from '../../e2e/site-deploys/registry-fronts.ts';
 import { outputOf, runCommand, type CommandResult } from '../../e2e/lib/clients.ts';
 import { writeFolder } from '../../soak/walk-folder.ts';
 import { composeFile, edited, projectFiles, stacks, type Edit } from '../../walk/project.ts';

@@ -1,4 +1,4 @@
-// Task files on a real tmpfs. The smoke test shows owners, and a tmpfs that the daemon mounts itself.
+// Task files on a real tmpfs. The e2e suite `cluster-features` shows owners, and a tmpfs that the daemon mounts itself.
 import { mkdtemp, readdir, readFile, rm, stat, symlink } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 

@@ -1,20 +1,20 @@
 /**
  * Hosts that pause, starve or hang. The steps share one cluster and run in order, and each leaves it healthy and without services.
- * To add steps, write a module in slow/ and call it here.
+ * To add steps, write a module in slow-hosts/ and call it here.
  */
 import { describe, expect, test } from 'vitest';
 
-import { slowCluster } from './slow/cluster.ts';
-import { connectionSteps } from './slow/connection-steps.ts';
-import { engineSteps } from './slow/engine-steps.ts';
-import { hungSteps } from './slow/hung-steps.ts';
-import { electionSteps } from './slow/election-steps.ts';
-import { lifeCycleSteps } from './slow/life-cycle.ts';
-import { operationSteps } from './slow/operation-steps.ts';
-import { starvedSteps } from './slow/starved-steps.ts';
-import { patienceSteps } from './slow/patience-steps.ts';
-import { spareSteps } from './slow/spare-steps.ts';
-import { recoverySteps } from './slow/recovery-steps.ts';
+import { slowCluster } from './slow-hosts/cluster.ts';
+import { connectionSteps } from './slow-hosts/connection-steps.ts';
+import { engineSteps } from './slow-hosts/engine-steps.ts';
+import { hungSteps } from './slow-hosts/hung-steps.ts';
+import { electionSteps } from './slow-hosts/election-steps.ts';
+import { lifeCycleSteps } from './slow-hosts/life-cycle.ts';
+import { operationSteps } from './slow-hosts/operation-steps.ts';
+import { starvedSteps } from './slow-hosts/starved-steps.ts';
+import { patienceSteps } from './slow-hosts/patience-steps.ts';
+import { spareSteps } from './slow-hosts/spare-steps.ts';
+import { recoverySteps } from './slow-hosts/recovery-steps.ts';
 
 describe('three managers and a worker', { timeout: 600_000 }, () => {
   const cluster = slowCluster();

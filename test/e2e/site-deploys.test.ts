@@ -6,30 +6,30 @@
  */
 import { describe } from 'vitest';
 
-import { evidenceSteps, outageSteps, probeSteps } from './careless/evidence-steps.ts';
-import { failoverSteps } from './careless/failover-steps.ts';
-import { faultSteps } from './careless/fault-steps.ts';
-import { imageSteps } from './careless/image-steps.ts';
-import { fetchSteps } from './careless/fetch-steps.ts';
-import { firstStartSteps } from './careless/first-start-steps.ts';
-import { groupSteps } from './careless/group-steps.ts';
-import { limitSteps } from './careless/limit-steps.ts';
-import { mountSteps } from './careless/mount-steps.ts';
-import { oneOffSteps } from './careless/one-off-steps.ts';
-import { readmeSteps } from './careless/readme-steps.ts';
-import { readySteps } from './careless/ready-steps.ts';
-import { preStopStep, sidecarSteps } from './careless/sidecar-steps.ts';
-import { scalingSteps } from './careless/scaling-steps.ts';
-import { loadSiteImage } from './careless/site.ts';
-import { backendStep, verdictSteps } from './careless/verdict-steps.ts';
-import { verbSteps } from './careless/verb-steps.ts';
+import { evidenceSteps, outageSteps, probeSteps } from './site-deploys/evidence-steps.ts';
+import { failoverSteps } from './site-deploys/failover-steps.ts';
+import { faultSteps } from './site-deploys/fault-steps.ts';
+import { imageSteps } from './site-deploys/image-steps.ts';
+import { fetchSteps } from './site-deploys/fetch-steps.ts';
+import { firstStartSteps } from './site-deploys/first-start-steps.ts';
+import { groupSteps } from './site-deploys/group-steps.ts';
+import { limitSteps } from './site-deploys/limit-steps.ts';
+import { mountSteps } from './site-deploys/mount-steps.ts';
+import { oneOffSteps } from './site-deploys/one-off-steps.ts';
+import { readmeSteps } from './site-deploys/readme-steps.ts';
+import { readySteps } from './site-deploys/ready-steps.ts';
+import { preStopStep, sidecarSteps } from './site-deploys/sidecar-steps.ts';
+import { scalingSteps } from './site-deploys/scaling-steps.ts';
+import { loadSiteImage } from './site-deploys/site.ts';
+import { backendStep, verdictSteps } from './site-deploys/verdict-steps.ts';
+import { verbSteps } from './site-deploys/verb-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
-import { sharedHostSteps } from './team/shared-host-steps.ts';
-import { digestSteps } from './careless/digest-steps.ts';
-import { renameSteps } from './careless/rename-steps.ts';
-import { routeSteps } from './careless/route-steps.ts';
-import { editSteps } from './careless/edit-steps.ts';
-import { earlySteps } from './careless/early-steps.ts';
+import { sharedHostSteps } from './stack-operations/shared-host-steps.ts';
+import { digestSteps } from './site-deploys/digest-steps.ts';
+import { renameSteps } from './site-deploys/rename-steps.ts';
+import { routeSteps } from './site-deploys/route-steps.ts';
+import { editSteps } from './site-deploys/edit-steps.ts';
+import { earlySteps } from './site-deploys/early-steps.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
 

@@ -2,22 +2,22 @@
 import { describe } from 'vitest';
 
 import { Cluster } from './lib/project-cluster.ts';
-import { admitSteps } from './team/admit-steps.ts';
-import { buildSteps } from './team/build-steps.ts';
-import { heldSteps } from './team/held-steps.ts';
-import { neededSteps } from './team/needed-steps.ts';
-import { overlapSteps } from './team/overlap-steps.ts';
-import { pauseSteps } from './team/pause-steps.ts';
-import { postgresUpgradeSteps } from './team/postgres-upgrade-steps.ts';
-import { previewSteps } from './team/preview-steps.ts';
-import { queueSteps } from './team/queue-steps.ts';
-import { runSteps } from './team/run-steps.ts';
-import { tagSteps } from './team/tag-steps.ts';
-import { tokenSteps } from './team/token-steps.ts';
-import { variableSteps } from './team/variable-steps.ts';
-import { postgresVersionSteps, redisVersionSteps } from './team/version-steps.ts';
-import { undoSteps } from './team/undo-steps.ts';
-import { updateSteps } from './team/update-steps.ts';
+import { admitSteps } from './stack-operations/admit-steps.ts';
+import { buildSteps } from './stack-operations/build-steps.ts';
+import { heldSteps } from './stack-operations/held-steps.ts';
+import { neededSteps } from './stack-operations/needed-steps.ts';
+import { overlapSteps } from './stack-operations/overlap-steps.ts';
+import { pauseSteps } from './stack-operations/pause-steps.ts';
+import { postgresUpgradeSteps } from './stack-operations/postgres-upgrade-steps.ts';
+import { previewSteps } from './stack-operations/preview-steps.ts';
+import { queueSteps } from './stack-operations/queue-steps.ts';
+import { runSteps } from './stack-operations/run-steps.ts';
+import { tagSteps } from './stack-operations/tag-steps.ts';
+import { tokenSteps } from './stack-operations/token-steps.ts';
+import { variableSteps } from './stack-operations/variable-steps.ts';
+import { postgresVersionSteps, redisVersionSteps } from './stack-operations/version-steps.ts';
+import { undoSteps } from './stack-operations/undo-steps.ts';
+import { updateSteps } from './stack-operations/update-steps.ts';
 
 const cluster = new Cluster({});
 

@@ -7,12 +7,15 @@ import type { CommandResult } from '../lib/clients.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 
 export async function loadSiteImage(socketPath: string, reference: string): Promise<void> {
-  const app = await readFile(join(import.meta.dirname, '../../testdata/careless/app.py'), 'utf8');
+  const app = await readFile(
+    join(import.meta.dirname, '../../testdata/site-deploys/app.py'),
+    'utf8',
+  );
   await loadGunicornImage(socketPath, reference, { '/app/app.py': app });
 }
 
 interface WebKeys {
-  /** See testdata/careless/app.py. */
+  /** See testdata/site-deploys/app.py. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Added to the labels of the route. */
   readonly labels?: Readonly<Record<string, string>>;

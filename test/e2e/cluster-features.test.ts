@@ -1,42 +1,42 @@
 /**
  * One swarm of three managers and a worker on four real hosts, used through the stock Docker client.
  *
- * Starting hosts is slow, so all steps share them and run in order. To add steps, write a module in smoke/ and call it here. Each
+ * Starting hosts is slow, so all steps share them and run in order. To add steps, write a module in cluster-features/ and call it here. Each
  * module removes what it created and leaves all four nodes ready.
  */
-import { releaseSteps } from './smoke/release-steps.ts';
+import { releaseSteps } from './cluster-features/release-steps.ts';
 import { describe } from 'vitest';
 
 import { isLongRun } from '../lib/long-run.ts';
-import { sharedCluster } from './smoke/cluster.ts';
-import { composeLabelSteps } from './smoke/compose-label-steps.ts';
-import { copySteps } from './smoke/copy-steps.ts';
-import { dashboardSteps } from './smoke/dashboard-steps.ts';
-import { doctorSteps } from './smoke/doctor-steps.ts';
-import { explainSteps } from './smoke/explain-steps.ts';
-import { firewallSteps } from './smoke/firewall-steps.ts';
-import { imageSteps } from './smoke/image-steps.ts';
-import { jobSteps } from './smoke/job-steps.ts';
-import { joinSteps } from './smoke/join-steps.ts';
-import { leaveSteps } from './smoke/leave-steps.ts';
-import { meshSteps } from './smoke/mesh-steps.ts';
-import { moveSteps } from './smoke/move-steps.ts';
-import { operateSteps } from './smoke/operate-steps.ts';
-import { problemSteps } from './smoke/problem-steps.ts';
-import { roleSteps } from './smoke/role-steps.ts';
-import { nameSteps } from './smoke/name-steps.ts';
-import { routeSteps } from './smoke/route-steps.ts';
-import { secretSteps } from './smoke/secret-steps.ts';
-import { nginxSteps } from './smoke/server-steps.ts';
-import { stackSteps } from './smoke/stack-steps.ts';
-import { taskSteps } from './smoke/task-steps.ts';
-import { treeSteps } from './smoke/tree-steps.ts';
-import { updateSteps } from './smoke/update-steps.ts';
-import { volumeSteps } from './smoke/volume-steps.ts';
+import { sharedCluster } from './cluster-features/cluster.ts';
+import { composeLabelSteps } from './cluster-features/compose-label-steps.ts';
+import { copySteps } from './cluster-features/copy-steps.ts';
+import { dashboardSteps } from './cluster-features/dashboard-steps.ts';
+import { doctorSteps } from './cluster-features/doctor-steps.ts';
+import { explainSteps } from './cluster-features/explain-steps.ts';
+import { firewallSteps } from './cluster-features/firewall-steps.ts';
+import { imageSteps } from './cluster-features/image-steps.ts';
+import { jobSteps } from './cluster-features/job-steps.ts';
+import { joinSteps } from './cluster-features/join-steps.ts';
+import { leaveSteps } from './cluster-features/leave-steps.ts';
+import { meshSteps } from './cluster-features/mesh-steps.ts';
+import { moveSteps } from './cluster-features/move-steps.ts';
+import { operateSteps } from './cluster-features/operate-steps.ts';
+import { problemSteps } from './cluster-features/problem-steps.ts';
+import { roleSteps } from './cluster-features/role-steps.ts';
+import { nameSteps } from './cluster-features/name-steps.ts';
+import { routeSteps } from './cluster-features/route-steps.ts';
+import { secretSteps } from './cluster-features/secret-steps.ts';
+import { nginxSteps } from './cluster-features/server-steps.ts';
+import { stackSteps } from './cluster-features/stack-steps.ts';
+import { taskSteps } from './cluster-features/task-steps.ts';
+import { treeSteps } from './cluster-features/tree-steps.ts';
+import { updateSteps } from './cluster-features/update-steps.ts';
+import { volumeSteps } from './cluster-features/volume-steps.ts';
 
 const cluster = sharedCluster();
 
-// CI runs these in main-job.test.ts.
+// CI runs these in core-workflow.test.ts.
 describe('four hosts', { tags: ['long'] }, () => {
   joinSteps(cluster);
 });

@@ -7,12 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 
 import { loadGunicornImage } from '../../integration/lib/server-images.ts';
-import { deploy, web } from '../careless/site.ts';
+import { deploy, web } from '../site-deploys/site.ts';
 import { capture } from '../lib/capture.ts';
 import { outputOf, runCommand } from '../lib/clients.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 
-const script = join(import.meta.dirname, '../../testdata/internet/echo.py');
+const script = join(import.meta.dirname, '../../testdata/public-networks/echo.py');
 export const echoPort = 8090;
 export const markers = ['MARKER-OF-A-ROUTE', 'MARKER-OF-A-PORT', 'MARKER-OF-A-QUERY'] as const;
 

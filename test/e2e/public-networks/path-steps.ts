@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 
 import type { Host } from '../../integration/testbed/host.ts';
-import { deploy } from '../careless/site.ts';
+import { deploy } from '../site-deploys/site.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 import { Traffic } from '../lib/traffic.ts';
 

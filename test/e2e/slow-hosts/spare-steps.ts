@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 import type { Host } from '../../integration/testbed/host.ts';
 import { pauseHost } from '../../integration/testbed/slow-host.ts';
-import { startFronts } from '../careless/registry-fronts.ts';
+import { startFronts } from '../site-deploys/registry-fronts.ts';
 import type { SlowCluster } from './cluster.ts';
 
 const soon = { timeout: 60_000, interval: 1000 };

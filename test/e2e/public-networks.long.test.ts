@@ -5,13 +5,13 @@
  */
 import { describe } from 'vitest';
 
-import { addressSteps } from './internet/address-steps.ts';
-import { encryptionSteps } from './internet/encryption-steps.ts';
-import { floatingSteps } from './internet/floating-steps.ts';
-import { pathSteps } from './internet/path-steps.ts';
-import { switchSteps } from './internet/switch-steps.ts';
+import { addressSteps } from './public-networks/address-steps.ts';
+import { encryptionSteps } from './public-networks/encryption-steps.ts';
+import { floatingSteps } from './public-networks/floating-steps.ts';
+import { pathSteps } from './public-networks/path-steps.ts';
+import { switchSteps } from './public-networks/switch-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
-import { cloneSteps } from './internet/clone-steps.ts';
+import { cloneSteps } from './public-networks/clone-steps.ts';
 
 const cluster = new Cluster({});
 
