@@ -11,8 +11,8 @@ import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
 const pauseMs = 1000;
-/** How often an interruption renews a step's time. */
-const renewalsMax = 10;
+/** How often progress, a conflict or an interruption may restart a step's retry timeout. */
+const timeoutRestartsMax = 10;
 
 export interface StepParts {
   readonly proposer: { readonly view: Pick<StoreView, 'node'> };
@@ -23,13 +23,13 @@ export interface StepPolicy {
   /**
    * - `never`: the step is not idempotent.
    * - `reconnect`: like `bounded`, but only a lost connection repeats it.
-   * - `bounded`: a transient error repeats it, until its time is up or a node is given up.
-   * - `until-removed`: it has no time limit, and also waits for a node that is given up, as past a point of no return.
+   * - `bounded`: a transient error repeats it, until its retry timeout has passed or a node is down.
+   * - `until-removed`: it has no time limit, and also waits for a node that is down, as past a point of no return.
    */
   readonly repeat: 'never' | 'reconnect' | 'bounded' | 'until-removed';
   /** True once an attempt has used up input that another one would need. */
   readonly isSpent?: () => boolean;
-  /** How often it repeats a step that a concurrent change has spoilt. */
+  /** How often the step is retried after a `conflict` with a concurrent change. */
   readonly conflictRetries?: number;
   /** True while the step keeps tasks stopped or a stack locked. `deadlines.blockingStallMs` then applies. */
   readonly isBlocking?: () => boolean;
@@ -45,12 +45,17 @@ interface Step extends StepPolicy {
   readonly retrying?: (error: ShoalError) => void;
 }
 
-/** An attempt that has called `advanced` renews the step's time if it fails. */
+/** An attempt calls `advanced` when it has made progress. If it then fails, the retry timeout restarts. */
 type Attempt<Result> = (signal: AbortSignal, advanced: () => void) => Promise<Result>;
 
+interface AttemptRecord {
+  readonly startMs: number;
+  hasAdvanced: boolean;
+}
+
 /**
- * Runs `attempt` once none of the step's nodes is suspect.
- * @throws the last attempt's error, or ShoalError `unavailable` for a node that is given up or removed
+ * Runs `attempt` once none of the step's nodes is suspect, and retries it as the step's policy allows.
+ * @throws the last attempt's error, or ShoalError `unavailable` for a node that is down or removed
  */
 export async function runStep<Result>(
   parts: StepParts,
@@ -58,49 +63,96 @@ export async function runStep<Result>(
   attempt: Attempt<Result>,
 ): Promise<Result> {
   const { clock } = parts;
-  let [sinceMs, blockedMs, renewals] = [clock.nowMs(), Infinity, 0];
-  const hasBlockedTooLong = (): boolean => {
-    if (step.isBlocking?.() === true) blockedMs = Math.min(blockedMs, clock.nowMs());
-    return clock.nowMs() - blockedMs >= deadlines.blockingStallMs;
-  };
-  let [attempts, conflictRetries = 0] = [0, step.conflictRetries];
+  const limits = new RetryLimits(parts, step);
   for (; ; await clock.sleep(pauseMs, step.signal)) {
-    const absence = absenceOf(parts, step);
-    if (absence !== undefined) {
-      if (hasBlockedTooLong()) throw absence;
-      sinceMs = clock.nowMs();
+    const nodeError = unavailableNodeError(parts, step);
+    if (nodeError !== undefined) {
+      limits.recordWait(nodeError);
       continue;
     }
-    let hasAdvanced = false;
-    const startMs = clock.nowMs();
-    attempts += 1;
+    const record: AttemptRecord = { startMs: clock.nowMs(), hasAdvanced: false };
+    const advanced = (): void => void (record.hasAdvanced = true);
     try {
-      return await watched(parts, step, (signal) => attempt(signal, () => (hasAdvanced = true)));
+      return await withNodeStallLimit(parts, step, (signal) => attempt(signal, advanced));
     } catch (error) {
       step.signal.throwIfAborted();
       if (!isShoalError(error) || !mayRepeat(step, error)) throw error;
-      // Every attempt on a stalled node ends like an interruption.
-      const mayRenew = renewals < (!hasAdvanced && stalledNode(parts, step) ? 1 : renewalsMax);
-      const isSpoilt = error.code === 'conflict' && (conflictRetries -= 1) >= 0;
-      if (!isSpoilt && !isTransient(error)) throw error;
+      if (!limits.takeConflictRetry(error) && !isTransient(error)) throw error;
       if (step.repeat === 'until-removed') continue;
-      if (mayRenew && (hasAdvanced || isSpoilt || isInterruption(error)))
-        [sinceMs, renewals] = [clock.nowMs(), renewals + 1];
-      // A connection that has held for that long has got past the earlier interruptions.
-      if (mayRenew && isCutOff(error) && clock.nowMs() - startMs >= deadlines.blockingStallMs)
-        blockedMs = Infinity;
-      if (hasBlockedTooLong())
-        throw givenUp(error, `${deadlines.blockingStallMs / 1000} s with tasks stopped`);
-      const stalled = stalledNode(parts, step);
-      const cause = stalled
-        ? `, while node ${nodeName(stalled)} is impaired: ${describeImpairment(stalled)}`
-        : '';
-      // Once the tasks have stopped, giving up early would only lengthen their outage.
-      const hasOwnLimit = blockedMs < Infinity && isInterruption(error);
-      if (!hasOwnLimit && clock.nowMs() - sinceMs >= retryTimeMs(error))
-        throw givenUp(error, `${attempts} attempts${cause}`);
+      limits.recordFailure(error, record);
       step.retrying?.(error);
     }
+  }
+}
+
+/**
+ * Decides when a step gives up. The retry timeout limits how long attempts may keep failing. The
+ * blocking timeout limits how long a failing step may keep tasks stopped or a stack locked.
+ */
+class RetryLimits {
+  readonly #parts: StepParts;
+  readonly #step: Step;
+  #retryingSinceMs: number;
+  #blockingSinceMs: number | undefined;
+  readonly #counts = { failures: 0, conflicts: 0, restarts: 0 };
+
+  constructor(parts: StepParts, step: Step) {
+    this.#parts = parts;
+    this.#step = step;
+    this.#retryingSinceMs = parts.clock.nowMs();
+  }
+
+  /** A wait for a node counts only against the blocking timeout. @throws `nodeError` after that timeout */
+  recordWait(nodeError: ShoalError): void {
+    if (this.#hasBlockedTooLong()) throw nodeError;
+    this.#retryingSinceMs = this.#parts.clock.nowMs();
+  }
+
+  /** True if the error is a conflict, and one of the step's `conflictRetries` was left for it. */
+  takeConflictRetry(error: ShoalError): boolean {
+    if (error.code === 'conflict') this.#counts.conflicts += 1;
+    return this.#isRetriedConflict(error);
+  }
+
+  /** @throws the error if one of the timeouts has passed */
+  recordFailure(error: ShoalError, attempt: AttemptRecord): void {
+    this.#counts.failures += 1;
+    this.#restartTimeouts(error, attempt);
+    if (this.#hasBlockedTooLong())
+      throw givenUp(error, `${deadlines.blockingStallMs / 1000} s with tasks stopped`);
+    // Once the tasks have stopped, giving up early would only lengthen their outage.
+    if (this.#blockingSinceMs !== undefined && isInterruption(error)) return;
+    if (this.#parts.clock.nowMs() - this.#retryingSinceMs < retryTimeoutMs(error)) return;
+    const stalled = stalledNode(this.#parts, this.#step);
+    const cause = stalled
+      ? `, while node ${nodeName(stalled)} is impaired: ${describeImpairment(stalled)}`
+      : '';
+    throw givenUp(error, `${this.#counts.failures} attempts${cause}`);
+  }
+
+  #restartTimeouts(error: ShoalError, { startMs, hasAdvanced }: AttemptRecord): void {
+    // Every attempt on a stalled node ends like an interruption, so such a node gets only one restart.
+    const isStuck = !hasAdvanced && stalledNode(this.#parts, this.#step) !== undefined;
+    if (this.#counts.restarts >= (isStuck ? 1 : timeoutRestartsMax)) return;
+    const nowMs = this.#parts.clock.nowMs();
+    if (hasAdvanced || this.#isRetriedConflict(error) || isInterruption(error)) {
+      this.#retryingSinceMs = nowMs;
+      this.#counts.restarts += 1;
+    }
+    // A connection that has lasted this long shows that the earlier interruptions were over.
+    if (isCutOff(error) && nowMs - startMs >= deadlines.blockingStallMs)
+      this.#blockingSinceMs = undefined;
+  }
+
+  #isRetriedConflict({ code }: ShoalError): boolean {
+    return code === 'conflict' && this.#counts.conflicts <= (this.#step.conflictRetries ?? 0);
+  }
+
+  /** The blocking timeout starts at the first wait or failure during which the step blocks. */
+  #hasBlockedTooLong(): boolean {
+    const nowMs = this.#parts.clock.nowMs();
+    if (this.#step.isBlocking?.() === true) this.#blockingSinceMs ??= nowMs;
+    return nowMs - (this.#blockingSinceMs ?? nowMs) >= deadlines.blockingStallMs;
   }
 }
 
@@ -140,30 +192,33 @@ function isCutOff({ fields }: ShoalError): boolean {
 }
 
 /** The field `isOutcome` marks the error of a job that ran. One that ran into a time limit would do so again. */
-function retryTimeMs(error: ShoalError): number {
+function retryTimeoutMs(error: ShoalError): number {
   if (error.fields['isOutcome'] !== true || isInterruption(error)) return deadlines.stepStallMs;
   return error.code === 'timeout' ? 0 : deadlines.failedJobMs;
 }
 
-/** Returns the absence that the step waits for, and throws one that ends it. */
-function absenceOf({ proposer }: StepParts, { nodes, repeat }: Step): ShoalError | undefined {
-  let absence: ShoalError | undefined;
+/** Returns the error for a node that the step must wait for. @throws if the step cannot wait for that node */
+function unavailableNodeError(
+  { proposer }: StepParts,
+  { nodes, repeat }: Step,
+): ShoalError | undefined {
+  let error: ShoalError | undefined;
   for (const { nodeId, nodeName: name = nodeId } of nodes) {
     const node = proposer.view.node(asId<'node'>(nodeId));
     if (node === undefined) throw new ShoalError('unavailable', `node ${name} was removed`);
     if (!nodeIs(node, 'suspect', 'down')) continue;
-    absence = new ShoalError('unavailable', `node ${nodeName(node)} is down`);
-    if (nodeIs(node, 'down') && repeat !== 'until-removed') throw absence;
+    error = new ShoalError('unavailable', `node ${nodeName(node)} is down`);
+    if (nodeIs(node, 'down') && repeat !== 'until-removed') throw error;
   }
-  return absence;
+  return error;
 }
 
 function stalledNode({ proposer }: StepParts, { nodes }: Step): NodeRow | undefined {
   return nodes.map(({ nodeId }) => proposer.view.node(asId<'node'>(nodeId))).find(isStalled);
 }
 
-/** Nodes report no progress, so a blocking attempt goes on while their disks and engines answer. */
-function watched<Result>(
+/** Nodes report no progress, so a blocking attempt continues while their disks and engines respond. */
+function withNodeStallLimit<Result>(
   parts: StepParts,
   step: Step,
   work: (signal: AbortSignal) => Promise<Result>,

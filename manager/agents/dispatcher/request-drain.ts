@@ -13,8 +13,10 @@ import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { routePorts } from '../../specs/tasks/same-container.ts';
 
 /**
- * Lets a routed task that is to stop finish its requests beyond its grace period, if no replacement waits for it. A stop that Shoal has chosen
- * waits for streams too. A stop that the user has caused keeps to a grace period that the user has set.
+ * Lets a stopping task finish its HTTP requests beyond its grace period, if no replacement waits for the task.
+ *
+ * When Shoal itself stops the task, to autoscale or to rebalance, the drain also waits for streams.
+ * When a user's change stops the task and the service sets `stop_grace_period`, that period is the limit, so there is no drain.
  */
 export function requestDrainOf(view: StoreView, task: TaskRow): RequestDrain | undefined {
   const { spec } = task.revision;
