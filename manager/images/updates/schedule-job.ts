@@ -35,13 +35,7 @@ import {
   triedText,
   unmentionedTags,
 } from './rules/checks.ts';
-import {
-  whyDataAtRisk,
-  whyManual,
-  whyUnauthorized,
-  whyUnhealthy,
-  whyScheduleWaits,
-} from './rules/obstacles.ts';
+import { decideSchedule, whyDataAtRisk, whyManual } from './rules/obstacles.ts';
 import { watchedGroups, type TagGroup } from './rules/tags.ts';
 import { fetchRequestOf } from '../rules/image-fetch.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
@@ -201,26 +195,19 @@ export class UpdateScheduler {
     let problems = await this.#problems();
     const due = (): readonly DueMove[] =>
       this.#dueMoves().filter(({ group }) => group.stack === name);
-    const whyNotNow = (): string | undefined => {
-      const [row, { nowMs }] = [view.row(Table.stacks, name), this.#writer];
-      if (!row) return '';
-      return (
-        whyScheduleWaits(view, name, nowMs) ??
-        whyUnauthorized(view, row, nowMs) ??
-        whyUnhealthy(view, row, problems, nowMs)
-      );
-    };
-    const [stack, wait] = [view.row(Table.stacks, name), whyNotNow()];
-    // The stack's own release may be the one that applies the image.
-    if (!stack || (wait === '' && (stack.releases.lock ?? activeRelease(stack)))) return;
+    const stack = view.row(Table.stacks, name);
+    if (!stack) return;
+    const decision = decideSchedule(view, stack, problems, this.#writer.nowMs);
+    if (decision.kind === 'stack-changing') return;
     const fit: Move[] = [];
     for (const move of due()) {
+      if (decision.kind === 'blocked') await this.#announce(move, decision.reason, signal);
+      if (decision.kind === 'wait' && move.isLate) await this.#announce(move, busyText, signal);
+      if (decision.kind !== 'go') continue;
       // An obstacle of one tag holds up no other.
-      const why = wait ?? (await this.#examine(move, signal));
-      if (why === undefined) fit.push(move);
-      else if (wait === undefined && why) await this.#refuse(stack, move, why, signal);
-      else if (wait || (wait === '' && move.isLate))
-        await this.#announce(move, wait || busyText, signal);
+      const result = await this.#examine(move, signal);
+      if (result === 'fit') fit.push(move);
+      else if (result !== 'same-build') await this.#refuse(stack, move, result.obstacle, signal);
     }
     // A database goes alone, so that an application's bad image does not take its fix back.
     const database = fit.find(({ group }) => tagFixesMajor(group.tag));
@@ -231,8 +218,10 @@ export class UpdateScheduler {
     const confirm = (): void => {
       const isDue = ({ group, digest }: Move): boolean =>
         due().some((one) => one.group.tag === group.tag && one.digest === digest);
-      const isSame = view.row(Table.stacks, name)?.specVersion === stack.specVersion;
-      if (!isSame || whyNotNow() !== undefined || !moves.every(isDue)) throw stalePlan(name);
+      const row = view.row(Table.stacks, name);
+      if (row?.specVersion !== stack.specVersion || !moves.every(isDue)) throw stalePlan(name);
+      if (decideSchedule(view, row, problems, this.#writer.nowMs).kind !== 'go')
+        throw stalePlan(name);
     };
     confirm();
     const obstacle = await api.updates.apply(this.#callerOf(stack, signal), stack, moves, confirm);
@@ -240,22 +229,28 @@ export class UpdateScheduler {
       for (const move of moves) await this.#refuse(stack, move, obstacle, signal);
   }
 
-  /** Says why the image may not be applied. The text is empty if it need not be. */
-  async #examine(move: Move, signal: AbortSignal): Promise<string | undefined> {
+  /** Checks whether the image may be applied. With `same-build` there is no need to apply it. */
+  async #examine(
+    move: Move,
+    signal: AbortSignal,
+  ): Promise<'fit' | 'same-build' | { readonly obstacle: string }> {
     const nodes = { ...this.#parts, view: this.#parts.proposer.view, signal };
     const build =
       whyManual(nodes.view, move.group) ??
       (await compareBuilds(nodes, move).catch(
         (error: unknown) => `it cannot be pulled: ${failureText(error, signal)}`,
       ));
-    if (typeof build === 'string') return build;
+    if (typeof build === 'string') return { obstacle: build };
     const known = move.group.check?.images.find(({ digest }) => digest === move.digest);
     if (build.sameAs || (build.fingerprint && build.fingerprint !== known?.fingerprint))
       await this.#change(move, build, signal);
-    if (build.sameAs) return '';
-    if (build.fingerprint && isTried(nodes.view, move.group, build.fingerprint)) return triedText;
+    if (build.sameAs) return 'same-build';
+    if (build.fingerprint && isTried(nodes.view, move.group, build.fingerprint))
+      return { obstacle: triedText };
     const replaced = move.group.members.map(({ row }) => row.id);
-    return whyDataAtRisk(nodes.view, move.group.stack, replaced) ?? (await whyOneWay(nodes, move));
+    const obstacle =
+      whyDataAtRisk(nodes.view, move.group.stack, replaced) ?? (await whyOneWay(nodes, move));
+    return obstacle === undefined ? 'fit' : { obstacle };
   }
 
   /** The deployer with the rights that it has now. */

@@ -5,7 +5,7 @@ import { inScene } from './calm-world.ts';
 import { drivers, type Driver, type Place } from './drivers.ts';
 import { holds, type Hold } from './holds.ts';
 import type { Scene } from './scene.ts';
-import { whyScheduleWaits } from '../../../manager/images/updates/rules/obstacles.ts';
+import { decideByTable } from '../../../manager/images/updates/rules/obstacles.ts';
 
 /** How long a second operation gets to take effect, and how long its effect gets to harm the first. */
 const [effectMs, harmMs] = [20_000, 5000];
@@ -78,7 +78,7 @@ async function meet(
   await scene.until(() => hasActed() || ends.second, Math.max(effectMs, dueInMs() + 10_000));
   const response = hasActed() ? 'acted' : ends.second ? 'failed' : 'waited';
   const { view } = world.manager;
-  const isScheduleHeld = whyScheduleWaits(view, 'shop', view.clusterMs) !== undefined;
+  const isScheduleHeld = decideByTable(view, 'shop', view.clusterMs).kind !== 'go';
   if (isBrief) return { ...ends, response, begun: scene.begun, isScheduleHeld };
   if (hasActed()) await world.sleep(harmMs);
 

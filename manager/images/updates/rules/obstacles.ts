@@ -30,34 +30,64 @@ const illKinds: ReadonlySet<ProblemKind> = new Set([
   'job-stuck',
 ]);
 
-/** Says why the table of operations holds the stack's schedule back. The text is empty unless only a person can end that. */
-export function whyScheduleWaits(
-  view: StoreView,
-  stack: string,
-  nowMs: number,
-): string | undefined {
-  const stops = oneOffsOfStack(view, stack).map(({ id }) => id);
-  // It asks again while it holds the lock.
-  const owns = ({ kind, release }: Activity): boolean => kind === 'update-start' && !release;
-  const wanted = { ...releaseWork(view, 'update', stack, stops), stacks: [stack], owns };
-  const [obstacle] = rulingOn(view, wanted, nowMs).awaited;
-  if (obstacle?.kind === 'held') return "the stack's last release has failed";
-  return obstacle && (obstacle.kind === 'one-off' ? 'a "compose run" is in progress' : '');
+/** Whether a stack's schedule may start a release now. */
+export type ScheduleDecision =
+  | { readonly kind: 'go' }
+  /** The stack itself is being changed, and that change may apply the image. The user is not notified. */
+  | { readonly kind: 'stack-changing' }
+  /** The obstacle ends by itself. The user is notified only if it lasts through the window. */
+  | { readonly kind: 'wait' }
+  /** Only a person can remove the obstacle, so the user is notified at once. */
+  | { readonly kind: 'blocked'; readonly reason: string };
+
+function blocked(reason: string): ScheduleDecision {
+  return { kind: 'blocked', reason };
 }
 
-/** Says why the stack is not healthy. The text is empty while it or a node is only changing, and undefined if it is healthy. */
-export function whyUnhealthy(
+export function decideSchedule(
   view: StoreView,
   stack: StackRow,
   problems: readonly Problem[],
   nowMs: number,
-): string | undefined {
+): ScheduleDecision {
+  const byTable = decideByTable(view, stack.id, nowMs);
+  if (byTable.kind !== 'go') return byTable;
+  const unauthorized = whyUnauthorized(view, stack, nowMs);
+  return unauthorized ? blocked(unauthorized) : decideByHealth(view, stack, problems, nowMs);
+}
+
+/** What the table of operations says about the stack's schedule. */
+export function decideByTable(view: StoreView, stack: string, nowMs: number): ScheduleDecision {
+  const stops = oneOffsOfStack(view, stack).map(({ id }) => id);
+  // The schedule asks again while it holds the stack's lock.
+  const owns = ({ kind, release }: Activity): boolean => kind === 'update-start' && !release;
+  const wanted = { ...releaseWork(view, 'update', stack, stops), stacks: [stack], owns };
+  const { awaited } = rulingOn(view, wanted, nowMs);
+  const isChange = ({ kind, release }: Activity): boolean =>
+    release !== undefined || kind === 'staging' || kind === 'removal';
+  if (awaited.some((one) => one.stack === stack && isChange(one)))
+    return { kind: 'stack-changing' };
+  const [obstacle] = awaited;
+  if (obstacle?.kind === 'held') return blocked("the stack's last release has failed");
+  if (obstacle?.kind === 'one-off') return blocked('a "compose run" is in progress');
+  return { kind: obstacle ? 'wait' : 'go' };
+}
+
+/** A schedule updates only a healthy stack. It waits while a service starts, or a node drains or recovers. */
+function decideByHealth(
+  view: StoreView,
+  stack: StackRow,
+  problems: readonly Problem[],
+  nowMs: number,
+): ScheduleDecision {
   const { id, releases } = stack;
-  if (problems.some(({ Kind }) => maintenanceKinds.has(Kind))) return '';
-  if (currentRelease(stack) === undefined) return "the stack's last release has failed";
+  if (problems.some(({ Kind }) => maintenanceKinds.has(Kind))) return { kind: 'wait' };
+  if (currentRelease(stack) === undefined) return blocked("the stack's last release has failed");
   const failed = unrepairedFailure(releases);
   if (failed)
-    return `the failed release ${failed.number} may have damaged the data: roll that back, or deploy`;
+    return blocked(
+      `the failed release ${failed.number} may have damaged the data: roll that back, or deploy`,
+    );
   const [services, volumes] = [servicesOfStack(view, id), volumesOfStack(view, id)];
   const own = { stack: [id], volume: volumes, service: services.map((one): string => one.id) };
   const problem = problems
@@ -65,12 +95,12 @@ export function whyUnhealthy(
     .find(({ Subject }) =>
       Object.entries(own).some(([type, ids]) => type === Subject.Type && ids.includes(Subject.ID)),
     );
-  if (problem) return `"shoal status" reports ${problem.Kind} for ${problem.Subject.Name}`;
+  if (problem) return blocked(`"shoal status" reports ${problem.Kind} for ${problem.Subject.Name}`);
   const stateOf = (row: ServiceRow): string => serviceCondition(view, row, nowMs).State;
   const down = services.find((row) => row.job === undefined && stateOf(row) === 'failed');
-  if (down) return `${down.current.spec.name} has failed`;
+  if (down) return blocked(`${down.current.spec.name} has failed`);
   const isChanging = services.some((row) => row.job === undefined && stateOf(row) === 'starting');
-  return isChanging ? '' : undefined;
+  return { kind: isChanging ? 'wait' : 'go' };
 }
 
 /** Says why only a person may update these services. */
