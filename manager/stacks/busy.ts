@@ -5,19 +5,20 @@ import { Table } from '../../proto/gen/objects.ts';
 import type { StackPlan } from '../../proto/http/stacks.ts';
 import type { Activity, Wanted } from '../operations/activity.ts';
 import { isMigration } from '../operations/migrations.ts';
-import { type Ruling, rulingOn, titlesOf } from '../operations/ruling.ts';
+import { onStack, type Ruling, rulingOn, titlesOf } from '../operations/ruling.ts';
 import type { OperationKind } from '../operations/table.ts';
 import { oneOffIds, releaseWork } from '../operations/turns.ts';
 import { everyService, stopsService } from '../operations/work.ts';
 import { swapText, whyUnstoppable } from './rollback/rules/data-rollback.ts';
 import { awaitedText } from './release/rules/waiting.ts';
 import { releaseTitle } from './rules/stack.ts';
+import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { activeOperation, operationKindOf } from '../volumes/rules/changes.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import type { Planned } from './plan/plan.ts';
 
-/** What keeps a request from being stored now. Besides a refusal that is any release, because a stack has one at a time. */
+/** What keeps a request from being stored now: an activity that refuses it, or any release, because a stack stores one at a time. */
 export function requestObstacle({ refuser, awaited, interrupted }: Ruling): Activity | undefined {
   return refuser ?? [...awaited, ...interrupted].find(({ release }) => release);
 }
@@ -35,11 +36,21 @@ export function busyText(
   const busy = `${releaseTitle(name, release)} is in progress`;
   const follow = `with "shoal stack wait ${name}"`;
   if (release.failure) return `${busy}: wait for its rollback ${follow}`;
-  const committed = kind === 'swap' ? swapText(view, stack) : whyUnstoppable(view, stack, nowMs);
+  const committed = whyRollbackIsRefused(view, stack, nowMs);
   if (committed) return `${busy}, and ${committed}`;
   const awaited = awaitedText(view, stack, release, nowMs);
   const undoes = release.hasFallback ? ', which undoes all its changes, also the healthy ones' : '';
   return `${busy}${awaited && ` and waits for ${awaited}`}: follow it ${follow}, or stop it with "shoal stack rollback ${name}"${undoes}`;
+}
+
+/** Says why `stack rollback` may not stop the stack's release in progress. */
+export function whyRollbackIsRefused(
+  view: StoreView,
+  stack: StackRow,
+  nowMs: number,
+): string | undefined {
+  const { refuser } = rulingOn(view, onStack('rollback', stack.id));
+  return refuser?.release ? swapText(view, stack) : whyUnstoppable(view, stack, nowMs);
 }
 
 /** @throws ShoalError `conflict` if the table refuses the operation */

@@ -35,6 +35,7 @@ import { authorizeStop } from './authorize.ts';
 import { compareSpecs } from './compare.ts';
 import { contentsOf } from './plan/contents.ts';
 import { followOneOff, startChange } from './one-offs/one-off-client.ts';
+import { whyRollbackIsRefused } from './busy.ts';
 import { checkpointRelease } from './checkpoints/one-off-checkpoint.ts';
 import { storeOneOff } from './one-offs/one-off-staging.ts';
 import { nextOrigin } from './plan/origin.ts';
@@ -57,7 +58,6 @@ import { withdrawFailures } from './release/withdraw.ts';
 import { storeCommand } from './commands/command.ts';
 import { commandStatus } from './commands/rules/commands.ts';
 import type { CommandRequest, CommandStart } from '../../proto/http/stack-commands.ts';
-import { onStack, rulingOn } from '../operations/ruling.ts';
 import { releaseKind } from '../operations/turns.ts';
 import { recordOps } from './variables/plan-variables.ts';
 import { lacksApplication } from './checkpoints/rules/held.ts';
@@ -68,7 +68,7 @@ import {
   replacedDataWarnings,
 } from './rollback/plan-data-rollback.ts';
 import { expectCheckpoint } from './checkpoints/expect-checkpoint.ts';
-import { whyUnstoppable, lastCommitted, swapText } from './rollback/rules/data-rollback.ts';
+import { lastCommitted } from './rollback/rules/data-rollback.ts';
 import { deletionDraft } from './checkpoints/rules/retention.ts';
 import { freshView } from '../controlapi/fresh-view.ts';
 import { releaseActivities } from './activities.ts';
@@ -410,11 +410,7 @@ export class StackControl implements StackApi {
     await authorizeStop(view, caller, active);
     const checkStoppable = (now: StoreView): void => {
       const row = now.row(Table.stacks, name);
-      const { refuser } = rulingOn(now, onStack('rollback', name));
-      const why =
-        row && refuser?.release
-          ? swapText(now, row)
-          : whyUnstoppable(now, row, this.#planner.nowMs());
+      const why = row && whyRollbackIsRefused(now, row, this.#planner.nowMs());
       if (why) throw new ShoalError('conflict', `${releaseTitle(name, active)} ${why}`);
     };
     checkStoppable(view);

@@ -2,6 +2,7 @@
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
+import { onStack, rulingOn } from '../../operations/ruling.ts';
 import { heldText } from '../rollback/rules/data-rollback.ts';
 import { latestRelease, servicesOfStack } from '../rules/stack.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -17,7 +18,8 @@ export function checkpointRelease(
 ): Staged | undefined {
   const { Stack: name } = oneOff.plan;
   const stack = view.row(Table.stacks, name);
-  if (stack?.releases.hold) refuse(heldText(view, stack) ?? 'a data rollback has not succeeded');
+  const confirm = (now: StoreView): void => refuseIfHeld(now, name);
+  confirm(view);
   if (!latestRelease(stack) && servicesOfStack(view, name).length > 0)
     refuse('first deploy the stack with "shoal deploy"');
   const { plan, checkpoint } = planCheckpoint(view, oneOff, { ...project, checkpoint: 'required' });
@@ -30,7 +32,13 @@ export function checkpointRelease(
   const release = { summary, checkpoint, isCheckpointOnly: true, hasFallback: true };
   const none = { creations: [], origin: undefined, pathClasses: new Map(), pathStates: new Map() };
   const { answers = [] } = stack?.releases ?? {};
-  return { ...none, plan, services, release, answers, timeoutMs: 0, rollbackTo: 0 };
+  return { ...none, plan, services, release, answers, confirm, timeoutMs: 0, rollbackTo: 0 };
+}
+
+/** The success of any release lifts the hold of a failed data rollback, so a checkpoint must not run ahead of a one-off that waits for that hold. */
+function refuseIfHeld(view: StoreView, name: string): void {
+  if (rulingOn(view, onStack('one-off', name)).awaited.some(({ kind }) => kind === 'held'))
+    refuse(heldText(view, view.row(Table.stacks, name)) ?? 'a data rollback has not succeeded');
 }
 
 function refuse(reason: string): never {

@@ -13,6 +13,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { HomeChange } from '../../../proto/http/volumes.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
+import { refuserOf } from '../../operations/ruling.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
@@ -22,7 +23,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { pickStandby } from '../placement/standby-node.ts';
 import { beginSeries } from '../../backups/rules/backups.ts';
-import { activeOperation, plainHome, putHome, readVolume } from '../../volumes/rules/changes.ts';
+import { plainHome, putHome, readVolume } from '../../volumes/rules/changes.ts';
 import { copyOn, isReporting } from '../../volumes/rules/copies.ts';
 import { rowAt } from '../rules/begin.ts';
 import { refuseIfPairSurvives } from '../rules/lost.ts';
@@ -86,7 +87,8 @@ function pairedHome(
   if (row?.home.standby?.isDoubted !== true) refuseIfPairSurvives(view, row);
   if (image === undefined || !isReporting(node))
     throw refused(`node ${nodeName(node)} or its copy of volume ${name} is not available`);
-  if (activeOperation(row) !== undefined)
+  // Unlike a plain copy, an image cancels no operation. It gives up the home's data, so it counts as a deletion.
+  if (refuserOf(view, 'delete', [name]))
     throw refused(`volume ${name} is busy: see "shoal volume inspect ${shellQuote(name)}"`);
   if (second !== undefined) refuseImage(image, `the node also has ${second.path}`);
   const { pairId, minor, port, sizeBytes, copyId: homeCopyId } = image;
