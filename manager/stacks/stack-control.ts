@@ -426,7 +426,7 @@ export class StackControl implements StackApi {
       checkStoppable(now);
       const stopped = release.failure
         ? release
-        : afterFailure(release, fault, this.#planner.nowMs());
+        : afterFailure(now, release, fault, this.#planner.nowMs());
       const refused = release.isScheduled ? partsOf(now, release) : [];
       return { ...withTried(now, stack, refused, verdictDraft(stack, stopped)), result: undefined };
     });

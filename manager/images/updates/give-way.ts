@@ -3,7 +3,7 @@ import { unchangedBecause } from '../../../common/pure/stacks/unchanged-cause.ts
 import { ReleaseState, Table, type Release } from '../../../proto/gen/objects.ts';
 import { onStack, rulingOn } from '../../operations/ruling.ts';
 import type { Change } from '../../proposer/submit.ts';
-import { withEffects } from '../../stacks/checkpoints/rules/advice.ts';
+import { endRelease } from '../../stacks/release/rules/end-release.ts';
 import { afterFailure, faultWith } from '../../stacks/release/rules/progress.ts';
 import { partsOf, readStep } from '../../stacks/rules/stack.ts';
 import { verdictDraft } from '../../stacks/release/rules/verdict.ts';
@@ -19,12 +19,12 @@ export function yieldingRelease(view: StoreView, stack: string): Release | undef
 export function yieldChange(view: StoreView, name: string, nowMs: number): Change<void> {
   const [stack, release] = [view.row(Table.stacks, name), yieldingRelease(view, name)];
   if (!stack || !release) throw stalePlan(name);
-  const draft = verdictDraft(stack, {
-    ...afterFailure(release, faultWith('', unchangedBecause('it gave way to a deploy')), nowMs),
-    state: ReleaseState.releaseRolledBack,
-    endedAtMs: nowMs,
-    checkpoint: withEffects(view, release),
-  });
+  const fault = faultWith('', unchangedBecause('it gave way to a deploy'));
+  const failed = afterFailure(view, release, fault, nowMs);
+  const draft = verdictDraft(
+    stack,
+    endRelease(view, failed, ReleaseState.releaseRolledBack, nowMs),
+  );
   return {
     ...draft,
     reads: [...draft.reads, ...partsOf(view, release).map(readStep)],

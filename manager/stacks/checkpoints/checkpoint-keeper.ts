@@ -244,7 +244,8 @@ export class CheckpointKeeper {
       );
       if (!error) return checkpointDraft(stack, { ...release, returns }, {});
       const cause = `${volumes[0]?.name} cannot be copied before its one-way step: ${error.message}. ${withoutCheckpointAdvice}`;
-      return verdictDraft(stack, afterFailure(release, faultWith('', cause), this.#writer.nowMs));
+      const failed = afterFailure(now, release, faultWith('', cause), this.#writer.nowMs);
+      return verdictDraft(stack, failed);
     }, signal);
   }
 

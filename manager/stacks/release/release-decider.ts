@@ -75,7 +75,7 @@ import { replacedLogins, routeHandovers } from './route-handover.ts';
 import { loginsInUse } from './rules/guards.ts';
 import { nextCovering, nextGuarding, nextOpening, withKeptGuards } from './guard-steps.ts';
 import { hasPassed, LoginTrials, type OpenLogin } from './login-trials.ts';
-import { withEffects } from '../checkpoints/rules/advice.ts';
+import { endRelease } from './rules/end-release.ts';
 import { unexitedJobs } from './rules/waiting.ts';
 import {
   type Next,
@@ -379,7 +379,7 @@ function wakeAtMs(all: readonly PartProgress[], deadlineMs: number, nowMs: numbe
 
 function succeed(scope: Scope): Draft {
   const { view, release, nowMs } = scope;
-  const ended = { ...release, state: ReleaseState.releaseSucceeded, endedAtMs: nowMs };
+  const ended = endRelease(view, release, ReleaseState.releaseSucceeded, nowMs);
   return conclude(scope, ended, partsOf(view, release));
 }
 
@@ -448,23 +448,17 @@ function rollBack(scope: Scope, now: DecideTime, probes: RollbackProbes): Next {
     return Math.min(result.cause.deadlineMs ?? Infinity, nowMs + extensionStepMs);
   const results = result.outcome === 'fail' ? {} : probes.poll(view, now.nowMs);
   if (results === undefined) return nowMs + routePollMs;
-  const ended: Release =
+  const last = { ...release, ...results, failure: withKeptGuards(view, stack, release) };
+  const ended =
     result.outcome === 'fail'
-      ? {
-          ...release,
-          state: ReleaseState.releaseRollbackFailed,
-          rollbackFailure: result.cause.fault,
-        }
-      : { ...release, state: ReleaseState.releaseRolledBack };
-  const failure = withKeptGuards(view, stack, release);
-  const last = {
-    ...ended,
-    ...results,
-    failure,
-    endedAtMs: nowMs,
-    checkpoint: withEffects(view, release),
-  };
-  return conclude(scope, withFinalTally(last, all), replacedLogins(view, stack.id, release));
+      ? endRelease(
+          view,
+          { ...last, rollbackFailure: result.cause.fault },
+          ReleaseState.releaseRollbackFailed,
+          nowMs,
+        )
+      : endRelease(view, last, ReleaseState.releaseRolledBack, nowMs);
+  return conclude(scope, withFinalTally(ended, all), replacedLogins(view, stack.id, release));
 }
 
 /** Removes the next service that the release has added, dependents first. */

@@ -62,7 +62,7 @@ export function failing(
   { fault, refuses = [] }: ReleaseEvidence,
   all?: readonly PartProgress[],
 ): Draft {
-  const failed = afterFailure(release, fault, nowMs);
+  const failed = afterFailure(view, release, fault, nowMs);
   const verdict = verdictDraft(stack, all ? withFinalTally(failed, all) : failed);
   return withTried(view, stack, refuses, verdict);
 }

@@ -11,10 +11,8 @@ import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { nodeNameOf, nodeRef } from '../../../specs/nodes/names.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { allReleases, keptCheckpoints, partsOf } from '../../rules/stack.ts';
+import { allReleases, keptCheckpoints } from '../../rules/stack.ts';
 import { defaultCheckpoint, endsFailures, failuresBefore, unrepairedFailure } from './retention.ts';
-import { isJobSpec } from '../../../store/job.ts';
-import { isScheduled } from '../../../specs/services/cron-labels.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import { activeOperation } from '../../../volumes/rules/changes.ts';
 import { volumeRow, volumeGroup } from '../../../volumes/rules/users.ts';
@@ -97,12 +95,4 @@ export function failureAdvice(
   return own.checkpoint.ranNoJob
     ? `if the new version has damaged the data although no job ran, ${advice}`
     : `if the release has damaged the data, ${advice}`;
-}
-
-/** Notes in the checkpoint how far a failed release has got, because its parts are not kept. */
-export function withEffects(view: StoreView, release: Release): Release['checkpoint'] {
-  if (!release.checkpoint) return undefined;
-  const written = partsOf(view, release).flatMap(({ step, spec }) => (step && spec.service) ?? []);
-  const ranNoJob = !written.some((spec) => isJobSpec(spec) && !isScheduled(spec));
-  return { ...release.checkpoint, ranNoJob, changedNothing: written.length === 0 };
 }

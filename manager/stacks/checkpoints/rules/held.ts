@@ -18,9 +18,9 @@ import {
   lastRollbacks,
   partsOf,
 } from '../../rules/stack.ts';
+import { endRelease } from '../../release/rules/end-release.ts';
 import { faultWith } from '../../release/rules/progress.ts';
 import { volumesOfStack } from '../../data/rules/stack-volumes.ts';
-import { withEffects } from './advice.ts';
 import { checkpointKeptMs, hasData } from './retention.ts';
 
 /** The members of a release. A service that it has left alone has its part of an earlier release, if one is stored. */
@@ -67,14 +67,8 @@ export function heldParts(view: StoreView, stack: StackRow): readonly PartRow[] 
 export function endedByRemoval(view: StoreView, release: Release, nowMs: number): Release {
   const cause = ['"compose down" or "stack rm" interrupted it', release.failure?.cause];
   const failure = { ...faultWith('', cause.filter(Boolean).join('; ')), isRemoval: true };
-  const times = { failedAtMs: release.failedAtMs || nowMs, endedAtMs: nowMs };
-  return {
-    ...release,
-    ...times,
-    state: ReleaseState.releaseFailed,
-    failure,
-    checkpoint: withEffects(view, release),
-  };
+  const failed = { ...release, failure, failedAtMs: release.failedAtMs || nowMs };
+  return endRelease(view, failed, ReleaseState.releaseFailed, nowMs);
 }
 
 /** Empties the history, which ends the release in progress. The checkpoints stay, and so does what a data rollback needs. */

@@ -22,6 +22,7 @@ import { standbyCondition } from './standby-progress.ts';
 import { withImpairedNodes } from './impaired-nodes.ts';
 import { skippedNodes } from '../../../lifecycle/update-hold.ts';
 import { withOrderAdvice } from './order-advice.ts';
+import { endRelease } from './end-release.ts';
 
 /** Bounds what a verdict adds to the stack's row. */
 const causeLengthMax = 1000;
@@ -223,12 +224,17 @@ export function faultWith(service: string, cause: string): ReleaseFault {
 }
 
 /** The release after a failure: it rolls back, or stays in place if there is nothing to return to. */
-export function afterFailure(release: Release, failure: ReleaseFault, nowMs: number): Release {
+export function afterFailure(
+  view: StoreView,
+  release: Release,
+  failure: ReleaseFault,
+  nowMs: number,
+): Release {
   const { interruption } = release;
   // The cause may quote a task's output, which must come last.
   const isExplained = interruption !== '' && !changedNothing(failure.cause) && !failure.isRemoval;
   const cause = isExplained ? `${interruption} interrupted it; ${failure.cause}` : failure.cause;
   const failing = { ...release, failure: { ...failure, cause }, failedAtMs: nowMs };
   if (release.hasFallback) return { ...failing, state: ReleaseState.releaseRollingBack };
-  return { ...failing, state: ReleaseState.releaseFailed, endedAtMs: nowMs };
+  return endRelease(view, failing, ReleaseState.releaseFailed, nowMs);
 }
