@@ -2,22 +2,37 @@ import type { ClientRequest } from 'node:http';
 
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import {
-  type ApiRequest,
   CliError,
   ConnectionError,
-  type DaemonApi,
   DaemonError,
+  usageError,
+  type ApiRequest,
+  type DaemonApi,
 } from '../commands/context.ts';
 import { isOutage } from '../commands/outage.ts';
 import { SshError } from '../commands/ssh-port.ts';
 import { printable } from '../render/text.ts';
-import type { Endpoint } from './contexts.ts';
-import { addressesOf, addressWaves, certificateNames } from './manager-addresses.ts';
+import { hostsOf, type Endpoint } from './contexts.ts';
+import { parseKnown, saveKnown } from './known-managers.ts';
+import {
+  addressesOf,
+  addressWaves,
+  certificateNames,
+  type AddressSources,
+} from './manager-addresses.ts';
 import { ManagerConnection } from './manager-connection.ts';
 import { ManagerDirectory } from './manager-directory.ts';
-import { type Found, ManagerSearch, type SearchRequest } from './manager-search.ts';
-import { openOwnNode } from './own-node.ts';
+import {
+  ManagerSearch,
+  refuseOtherCluster,
+  type Found,
+  type SearchRequest,
+} from './manager-search.ts';
 import type { Transport } from './transport.ts';
+
+const hint = 'This command acts on one node: name it with --host';
+/** After these requests, the context means the cluster that its node is now in. */
+const entersCluster = /^POST \/(?:swarm\/(?:init|join)|shoal\/restore(?:\/start)?)$/;
 
 /** A manager that has been silent for this long is probed, because a machine without power closes no connection. */
 const silenceMs = 3000;
@@ -261,4 +276,35 @@ function withUnknownOutcome(error: CliError): CliError {
   const advice =
     'The request may or may not have taken effect, and was not sent again: check before you repeat it.';
   return new ConnectionError(`${error.message}\n${advice}`, undefined, error);
+}
+
+/** The daemon at a context's own address, without failover. @throws CliError if it has several addresses */
+function openOwnNode(sources: AddressSources): DaemonApi & Disposable {
+  const { endpoint, known } = sources;
+  if (hostsOf(endpoint).length > 1) throw usageError(`several addresses are given. ${hint}`);
+  const connection = new ManagerConnection(endpoint);
+  let isChecked = known.clusterId === '';
+  const checked = async (signal: AbortSignal): Promise<DaemonApi> => {
+    try {
+      if (!isChecked) refuseOtherCluster(sources, endpoint.host, await connection.probe(signal));
+    } catch (error) {
+      if (!(error instanceof CliError) || !isOutage(error) || known.managers.length < 2)
+        throw error;
+      throw new CliError(`${error.message}\n${hint}`, undefined, error);
+    }
+    isChecked = true;
+    return connection.client;
+  };
+  return {
+    call: async (request, signal) => {
+      const result = await (await checked(signal)).call(request, signal);
+      if (entersCluster.test(`${request.method} ${request.path}`))
+        await saveKnown(endpoint, parseKnown());
+      return result;
+    },
+    stream: async (request, signal) => (await checked(signal)).stream(request, signal),
+    attach: async (request, input, signal) =>
+      (await checked(signal)).attach(request, input, signal),
+    [Symbol.dispose]: () => connection[Symbol.dispose](),
+  };
 }

@@ -1,8 +1,9 @@
 import { parseCidr, parseIpv4 } from '../../common/pure/net/ipv4.ts';
+import { Table } from '../../proto/gen/objects.ts';
 import type { NetworkRow, ServiceRow, TaskRow } from '../store/rows.ts';
+import { releaseKey } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { AddressSource, bareAddress } from './address-source.ts';
-import { promisedAddresses } from './promised-addresses.ts';
 import { addressSpace } from './spaces.ts';
 
 /** An IP address allocated in one network. */
@@ -109,4 +110,18 @@ function noSubnet(network: NetworkRow): string {
 
 function exhausted(network: NetworkRow): string {
   return `no address is left in network ${network.spec.name} (${network.allocation?.subnet ?? ''})`;
+}
+
+/**
+ * The fixed VIPs in a network that an active release, or its rollback, is yet to claim. A release
+ * writes its services one by one, and the earlier ones must leave these addresses free.
+ */
+function promisedAddresses(view: StoreView, networkId: string): readonly number[] {
+  return view
+    .rows(Table.stacks)
+    .flatMap(({ releases }) => releases.history.slice(-1))
+    .filter(({ endedAtMs }) => endedAtMs === 0)
+    .flatMap(({ id }) => view.rowsBy(Table.releaseParts, releaseKey(id)))
+    .flatMap(({ spec, before }) => [spec.service, before])
+    .flatMap((spec) => parseIpv4(spec?.fixedVips.get(networkId) ?? '') ?? []);
 }

@@ -1,5 +1,6 @@
 import type { RequestContext } from '../../common/ports/api-call.ts';
 import type { Clock } from '../../common/ports/clock.ts';
+import type { ServiceId } from '../../common/pure/ids.ts';
 import type { RouteApi, RouteSettingsChange } from '../../proto/ports/route-api.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
@@ -11,18 +12,19 @@ import type {
   RouteDetails,
   RouteSummary,
   StackMaintenance,
+  RecentTraffic,
 } from '../../proto/http/routes.ts';
 import { routeReportsClient } from '../../proto/rpc/routes.ts';
 import { internalCaId, stateOf } from '../https/records.ts';
 import type { RouteCertificates } from '../https/route-certificates.ts';
+import { nodeName } from '../specs/nodes/names.ts';
 import { putOp } from '../store/ops.ts';
 import { routeSettingsOf, withDefaultPorts } from '../specs/routes/routes.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { requireCluster } from '../controlapi/cluster/cluster.ts';
-import type { TrafficView } from '../traffic/traffic-view.ts';
+import { trafficWindowMsMax, type TrafficView } from '../traffic/traffic-view.ts';
 import { DnsControl } from './dns-control.ts';
-import { recentTraffic } from './recent-traffic.ts';
 import { guardRouteSettings } from '../controlapi/routes/route-ports.ts';
 import { routeSummary, sumTraffic } from './route-views.ts';
 import { findService } from '../controlapi/services/service.ts';
@@ -163,5 +165,33 @@ function settingsChange(view: StoreView, changed: Partial<RouteSettings>): Chang
     ops: [putOp(facet, { kind: 'clusterSpec', value: { ...cluster.spec, routes } })],
     result: settings,
     needsFreshView: true,
+  };
+}
+
+/** Returns a route's traffic of the last minute by spec version, newest first. */
+function recentTraffic(
+  view: StoreView,
+  traffic: TrafficView,
+  of: { readonly serviceId: ServiceId; readonly nowMs: number },
+): RecentTraffic {
+  const { byVersion, gaps } = traffic.read(view, { ...of, windowMs: trafficWindowMsMax });
+  const versions = [...byVersion].map(([SpecVersion, figures]) => ({
+    SpecVersion,
+    Requests: Math.round(figures.requests),
+    Errors: Math.round(figures.errors),
+    Retried: Math.round(figures.retried),
+    LatencySumMs: figures.latencySumMs,
+    InFlight: figures.inFlight,
+    WebSockets: figures.webSockets,
+  }));
+  return {
+    WindowSeconds: trafficWindowMsMax / 1000,
+    Versions: versions
+      .filter((one) => one.Requests + one.Retried + one.InFlight + one.WebSockets > 0)
+      .toSorted((left, right) => right.SpecVersion - left.SpecVersion),
+    Gaps: view.nodes().flatMap((node) => {
+      const Reason = gaps.get(node.id);
+      return Reason === undefined ? [] : [{ Node: nodeName(node), Reason }];
+    }),
   };
 }

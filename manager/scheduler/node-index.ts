@@ -6,13 +6,12 @@ import type { StoreEvent } from '../store/events.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { Table } from '../store/table.ts';
 import { TaskScan } from '../store/task-scan.ts';
-import { isPlaced, isTerminal, isUnplaced } from '../store/task-state.ts';
+import { isPlaced, isTerminal, isUnplaced, isLive } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { hold, type HeldResources } from './generic-resources.ts';
 import { hostPortKey, hostPortsOf } from './host-port.ts';
 import { Ranking, type Rank } from './ranking.ts';
 import { RecentFailures } from './recent-failures.ts';
-import { ReplacedTasks } from './replaced-tasks.ts';
 import { addTo, ServiceCounts } from './service-counts.ts';
 import type { NodeScore } from './node-score.ts';
 import { UnplacedTaskIndex, type UnplacedGroup } from './unplaced-tasks.ts';
@@ -249,4 +248,42 @@ function groupOf(groups: Map<number, Rank[]>, key: number): Rank[] {
 
 function isMeantToRun(task: TaskRow): boolean {
   return task.desiredState <= TaskState.running;
+}
+
+/**
+ * Counts the tasks that run only until their replacement has started, as in a start-first update.
+ * The scheduler ignores them when spreading.
+ */
+class ReplacedTasks {
+  readonly counts: ServiceCounts = new ServiceCounts();
+  /** Tasks being replaced, by service id and then slot. Other slots have no entry. */
+  readonly #services = new Map<string, Map<number, readonly TaskRow[]>>();
+
+  clear(): void {
+    this.counts.clear();
+    this.#services.clear();
+  }
+
+  /**
+   * Recounts the slot of a task that was created, changed or deleted. Skips slots that no update
+   * or move has touched.
+   */
+  note({ serviceId, slot, byUpdate, move }: TaskRow, view: StoreView): void {
+    const known = this.#services.get(serviceId)?.get(slot);
+    if (slot === 0 || (known === undefined && !byUpdate && move === undefined)) return;
+    const live = view.tasksOfSlot(serviceId, slot).filter(isLive);
+    const replaced = live.filter(
+      (old) =>
+        old.move !== undefined ||
+        live.some((task) => task.byUpdate && task.createdAtMs > old.createdAtMs),
+    );
+    if (known === undefined && replaced.length === 0) return;
+    for (const task of (known ?? []).filter(isPlaced)) this.counts.add(task, -1);
+    for (const task of replaced.filter(isPlaced)) this.counts.add(task, 1);
+    const slots = this.#services.get(serviceId) ?? new Map<number, readonly TaskRow[]>();
+    if (replaced.length === 0) slots.delete(slot);
+    else slots.set(slot, replaced);
+    if (slots.size === 0) this.#services.delete(serviceId);
+    else this.#services.set(serviceId, slots);
+  }
 }

@@ -10,6 +10,7 @@ import {
   type UnplacedTasks,
 } from '../../proto/gen/objects.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
+import { needsPaths, untestedNodes } from '../specs/nodes/paths.ts';
 import {
   noDecision,
   type Budget,
@@ -29,11 +30,14 @@ import { NodeIndex } from './node-index.ts';
 import type { Placed } from './place-group.ts';
 import { placeService, type ServicePlacement } from './place-service.ts';
 import { hasRunThere, isSticky, rememberedNodeId } from '../lifecycle/sticky-node.ts';
+import type { UnplacedGroup } from './unplaced-tasks.ts';
 import { mayBeHeir } from './vacancies.ts';
-import { joinWaitMs } from './join-wait.ts';
 import { mayRegroup, readVolumesOf } from '../lifecycle/affected.ts';
 import { claimHomes } from '../lifecycle/destination.ts';
 import { startHold } from '../operations/turns.ts';
+
+/** How long after a join a node's first test of its paths is awaited. Milliseconds. */
+const firstTestMs = 8000;
 
 /**
  * Decider that assigns allocated tasks to nodes, one service per call, or records why no node fits.
@@ -241,5 +245,29 @@ function putPlacement(task: TaskRow, fields: Partial<TaskPlacement>): Op {
       kind: 'taskPlacement',
       value: withUnknown(newTaskPlacement(fields), task.unknown?.placement),
     },
+  );
+}
+
+/**
+ * How much longer a service's new tasks wait for the first test of a node that has just joined.
+ * Placed sooner, they would either miss a healthy node or land on an unreachable one. A replacement
+ * never waits.
+ */
+function joinWaitMs(
+  view: StoreView,
+  service: ServiceRow,
+  waiting: readonly UnplacedGroup[],
+  clusterMs: number,
+): number {
+  const isNew = ({ nodeId, tasks }: UnplacedGroup): boolean => {
+    const [first] = tasks.rows();
+    return nodeId === '' && view.tasksOfSlot(service.id, first?.slot ?? 0).length === 1;
+  };
+  if (!needsPaths(view, service.current.spec) || !waiting.every(isNew)) return 0;
+  if (untestedNodes(view).every(({ status }) => status.description?.paths)) return 0;
+  // The first node has no path to test until the second joins, and may report after it.
+  return Math.max(
+    0,
+    ...view.nodes().map(({ createdAtMs }) => createdAtMs + firstTestMs - clusterMs),
   );
 }

@@ -1,5 +1,7 @@
 import { ActivationGuard } from '../../common/platform/engine/activation-guard.ts';
+import { runProgram } from '../../common/platform/programs.ts';
 import type { StreamHandler } from '../../common/ports/streams.ts';
+import { ApiServer, type ApiServerParts } from '../httpapi/adapter/server.ts';
 import { taskPortHandler } from '../httpapi/adapter/task-port-handler.ts';
 import { writeFileSync } from 'node:fs';
 
@@ -30,6 +32,9 @@ import { createApi } from '../httpapi/api.ts';
 import { MetricsListener } from '../metrics/server.ts';
 import { PrometheusMetrics } from '../metrics/prometheus.ts';
 import { packageVersion } from '../../common/platform/package-version.ts';
+import { withDashboard } from '../remoteapi/dashboard-files.ts';
+import type { TaskShellParts } from '../remoteapi/terminal/task-shell.ts';
+import { Terminals } from '../remoteapi/terminal/terminals.ts';
 import { resolveApiSocket, type ApiSocket } from './api-socket.ts';
 import { configErrorExitCode, daemonHelp, isHelpRequested, parseDaemonConfig } from './config.ts';
 import type { DaemonConfig } from './config.ts';
@@ -39,11 +44,9 @@ import { loadEventBroker } from './event-broker.ts';
 import { GrpcNets } from './grpc-nets.ts';
 import { daemonMetrics } from './metrics.ts';
 import { Node } from './node.ts';
-import { notifyReady } from './notify-ready.ts';
 import { productInfo } from './product-info.ts';
 import { StopSignals } from './stop-signals.ts';
 import { serveRemoteApi } from './remote-api.ts';
-import { SocketApi } from './socket-api.ts';
 
 /** Grace period for in-flight API requests when the daemon stops, in milliseconds. */
 const apiGraceMs = 2_000;
@@ -218,3 +221,29 @@ async function serve(
 }
 
 process.exitCode = await main(process.argv.slice(2));
+
+/** Tells systemd that the daemon is ready. Does nothing outside a unit of `Type=notify`. */
+function notifyReady(log: Log): void {
+  if (process.env['NOTIFY_SOCKET'] === undefined) return;
+  // Node.js has no Unix datagram sockets.
+  runProgram('systemd-notify', ['--ready']).catch((error: unknown) => {
+    log.at('warn', 'cannot tell systemd that the daemon is ready', { error });
+  });
+}
+
+/** The API of the local socket, with the files and terminals that `shoal dashboard` relays. */
+class SocketApi extends ApiServer {
+  readonly #terminals: Terminals;
+
+  constructor(parts: ApiServerParts & TaskShellParts) {
+    const terminals = new Terminals(parts);
+    const handler = withDashboard(parts.handler, parts.log);
+    super({ ...parts, handler, upgraderOf: terminals.upgraderOf });
+    this.#terminals = terminals;
+  }
+
+  override async close(graceMs: number): Promise<void> {
+    await super.close(graceMs);
+    await this.#terminals[Symbol.asyncDispose]();
+  }
+}

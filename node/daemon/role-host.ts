@@ -5,6 +5,7 @@ import { KernelMemory } from '../../common/platform/host-memory.ts';
 import { ImageArchiveFiles } from '../../common/platform/image-archive-files.ts';
 import { HostResolverFiles } from '../../common/platform/resolver-files.ts';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
+import type { DiskRoom } from '../../common/ports/disk-room.ts';
 import type { ClusterEvent } from '../../proto/ports/cluster-api.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
@@ -23,13 +24,15 @@ import type { TaskGroup } from '../../common/run/task-group.ts';
 import type { EventBroker } from '../../manager/reports/events/port.ts';
 import { newestLevel } from '../../manager/store/levels.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
+import type { CopySpec, CopyStep } from '../../proto/ports/standby-host.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
+import { DmSnapshots } from '../../worker/backups/platform/dm-snapshots.ts';
 import { NodeFloatingHost } from '../../worker/floating/host/node-floating-host.ts';
 import { NodeHostFiles } from '../../worker/network/kernel/node-host-files.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
 import { bindUdp } from '../../worker/network/kernel/node-datagrams.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
-import { SnapshottingHost } from './standby-host.ts';
+import { DrbdHost } from '../../worker/standby/platform/drbd-host.ts';
 import type { VolumePorts } from '../../worker/volumes/node-volumes.ts';
 import { hostBackupPorts } from '../../worker/backups/platform/backup-ports.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
@@ -257,4 +260,20 @@ function describeTls({ certificatePem, trustRootPem }: Identity): Partial<NodeDe
     ...issuerFacts(trustRootPem),
     certificate: certificateFacts(certificatePem),
   };
+}
+
+/** The DRBD driver with the snapshots of backups, which give way to the steps that change a copy's device. */
+class SnapshottingHost extends DrbdHost {
+  readonly snapshots: DmSnapshots;
+
+  constructor(parts: ConstructorParameters<typeof DrbdHost>[0], room: DiskRoom) {
+    super(parts);
+    this.snapshots = new DmSnapshots(this, room);
+  }
+
+  override run(copy: CopySpec, step: CopyStep, signal: AbortSignal): Promise<void> {
+    const work = (): Promise<void> => super.run(copy, step, signal);
+    const changesDevice = step.kind === 'reserve' || step.kind === 'down';
+    return changesDevice ? this.snapshots.without(copy.copyId, work) : work();
+  }
 }

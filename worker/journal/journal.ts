@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib';
 
+import { fileReferences } from '../../common/pure/docker/file-references.ts';
 import { concatBytes } from '../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { Disk, DiskFile } from '../../common/ports/disk.ts';
@@ -17,7 +18,6 @@ import {
   type JournalRecord,
   type PeerMemory,
 } from '../../proto/gen/node.ts';
-import { withoutCredentials } from './without-credentials.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
 
 /** The worker state that persists across daemon restarts. */
@@ -284,4 +284,21 @@ export function isolatedTasks({ assignments, statuses }: JournalContent): readon
   return [...assignments.values()].filter(
     ({ spec, taskId }) => spec?.isIsolated === true && isOpen(taskId),
   );
+}
+
+/**
+ * Strips the registry credentials from an assignment record before it is written to disk.
+ *
+ * An assignment that needs credentials, secrets or configs is marked `incomplete`, so that a task
+ * adopted from the journal waits for them.
+ */
+function withoutCredentials(record: JournalRecord): JournalRecord {
+  if (record.record?.kind !== 'assign') return record;
+  const assignment = record.record.value;
+  const container = assignment.spec?.container;
+  if (assignment.spec === undefined || container === undefined) return record;
+  if (container.registryAuth === '' && fileReferences(container).length === 0) return record;
+  const spec = { ...assignment.spec, container: { ...container, registryAuth: '' } };
+  const value = { ...assignment, spec, incomplete: true };
+  return { ...record, record: { kind: 'assign', value } };
 }

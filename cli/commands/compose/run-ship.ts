@@ -1,10 +1,13 @@
-import { canonicalTag } from '../../../common/pure/images/image-reference.ts';
+import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
+import type { ListedImage } from '../../../proto/http/images.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { DeployRequest, Stack } from '../../../proto/http/stacks.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import { textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
 import type { CommandContext } from '../context.ts';
+import { listServices } from '../resources.ts';
 import { buildAndPlan } from '../stacks/build-and-plan.ts';
 import { acceptAndUpload, type DeployArgs } from '../stacks/deploy.ts';
 import { ProjectImages } from '../stacks/images.ts';
@@ -13,7 +16,6 @@ import { SnapshotOffer } from '../stacks/snapshot-offer.ts';
 import { preferredNodes } from '../stacks/preferred-nodes.ts';
 import { withLogins } from '../stacks/registry-auth.ts';
 import { noteText } from '../stacks/render/stacks.ts';
-import { withdrawnImages } from './run-withdrawn.ts';
 
 interface Shipment extends Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
   readonly project: ComposeProject;
@@ -106,4 +108,29 @@ export async function shipServices(
     offer,
   };
   return { ...body, ...(await acceptAndUpload(context, parts, signal)) };
+}
+
+/**
+ * A rollback does not move a pushed tag back, so the tag may still mean the bad image, with its migrations.
+ * @returns a test for the images that were pushed before the stack's last rollback, and in whose place its services run another version
+ */
+async function withdrawnImages(
+  context: CommandContext,
+  stack: Stack | undefined,
+  signal: AbortSignal,
+): Promise<(image: ListedImage) => boolean> {
+  const rollback = stack?.Releases.find(
+    ({ State, RollbackTo, DataBefore }) =>
+      ['rolling-back', 'rolled-back', 'rollback-failed'].includes(State) ||
+      (RollbackTo ?? DataBefore) !== undefined,
+  );
+  if (stack === undefined || rollback === undefined) return () => false;
+  const endedMs = parseRfc3339(rollback.EndedAt ?? '') ?? Infinity;
+  const label = [`com.docker.stack.namespace=${stack.Name}`];
+  const services = await listServices(context, { label }, signal);
+  return ({ Tag, ID, PushedAt }) => {
+    const running = services.filter(({ image }) => canonicalTag(image) === canonicalTag(Tag));
+    const isReplaced = running.length > 0 && running.every(({ image }) => digestOf(image) !== ID);
+    return isReplaced && (parseRfc3339(PushedAt) ?? 0) <= endedMs;
+  };
 }

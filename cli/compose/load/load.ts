@@ -4,18 +4,22 @@ import { completeProject, profilesOf, withoutUnused } from './complete.ts';
 import { checkConsistency } from './consistency.ts';
 import { type ComposeOptions, discover, type Discovery } from './discover.ts';
 import { settled } from './merge.ts';
-import { presentTree } from './present.ts';
 import { project } from './project-keys.ts';
-import { withoutEmptyKeys } from './shape.ts';
+import { withoutEmptyKeys, childShape, free, type Shape } from './shape.ts';
 import { type ComposeHost, Sources } from './sources.ts';
 import {
   entriesOf,
   itemsOf,
+  textAt,
+  treeAt,
+  isList,
+  isMapping,
   type Origin,
   type Diagnostic,
-  textAt,
   type Tree,
-  treeAt,
+  type Mapping,
+  type Plain,
+  type Problems,
 } from './tree.ts';
 import { variableConflicts, variableUses, type VariableUses } from './variable-uses.ts';
 
@@ -212,4 +216,35 @@ export function describe(problems: readonly Diagnostic[], host: ComposeHost): st
     .map((problem) =>
       [placeOf(problem, host), problem.key, problem.message].filter(Boolean).join(': '),
     );
+}
+
+/** Converts a merged tree to the model's data, with defaults. Reports required keys that no file gave. */
+function presentTree(tree: Tree, shape: Shape, problems: Problems): Plain {
+  const { value } = tree;
+  let plain: Plain;
+  if (isList(value)) plain = value.map((item) => presentTree(item, shape.item ?? free, problems));
+  else if (isMapping(value)) {
+    for (const key of shape.required ?? [])
+      if (!value.has(key)) problems.error(tree.origin, `it needs the key "${key}"`);
+    plain = presentEntries(value, shape, problems);
+  } else plain = typeof value === 'bigint' ? Number(value) : value;
+  return plain === undefined || shape.present === undefined ? plain : shape.present(plain);
+}
+
+function presentEntries(entries: Mapping, shape: Shape, problems: Problems): Plain {
+  const shown = new Map(Object.entries(shape.defaults ?? {}));
+  for (const [key, child] of entries) {
+    const known = childShape(shape, key) ?? free;
+    const value = presentTree(child, known, problems);
+    if (value === undefined) continue;
+    if (shape.fields === undefined || known.keepsZero === true || !isZero(value, known))
+      shown.set(key, value);
+    else if (typeof value === 'boolean') shown.delete(key);
+  }
+  return Object.fromEntries(shown);
+}
+
+function isZero(value: Plain, shape: Shape): boolean {
+  if (typeof value !== 'object' || value === null) return !value;
+  return shape.fields === undefined && Object.keys(value).length === 0;
 }

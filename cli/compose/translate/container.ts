@@ -1,8 +1,9 @@
+import { hookEnvPrefix } from '../../../common/pure/docker/hook-env.ts';
+import { HookLabel } from '../../../common/pure/labels/labels.ts';
 import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import type { ComposeHealthcheck } from '../model.ts';
 import { translateFileUses } from './files.ts';
 import type { Place } from './findings.ts';
-import { translateHooks } from './hooks.ts';
 import { translatePrivileges } from './host-options.ts';
 import { literal } from './names.ts';
 import type { ServiceScope } from './scope.ts';
@@ -75,4 +76,24 @@ function hostsLine(entry: string): string {
 function capability(name: string): string {
   const upper = name.toUpperCase();
   return upper === 'ALL' || upper.startsWith('CAP_') ? upper : `CAP_${upper}`;
+}
+
+/** Sets the labels for `post_start` and `pre_stop`. Returns their variables, as entries of the container's `Env`. */
+function translateHooks({ service, place, labels }: ServiceScope): string[] {
+  return (['post_start', 'pre_stop'] as const).flatMap((event) => {
+    const hooks = service[event] ?? [];
+    if (hooks.length > 0)
+      labels.set(
+        HookLabel[event],
+        JSON.stringify(hooks, ['command', 'user', 'working_dir', 'privileged']),
+      );
+    return hooks.flatMap(({ command, environment = {} }, index) => {
+      if (!command?.length) place.at(event, index).refused('it needs a command');
+      return Object.entries(environment)
+        .flatMap(([name, value]) =>
+          value === null ? [] : `${hookEnvPrefix(event, index)}${name}=${literal(value)}`,
+        )
+        .sort();
+    });
+  });
 }

@@ -4,9 +4,13 @@ import {
   RouteLabel,
   serviceLabels,
   VolumeLabel,
+  labelWord,
+  LoginLabel,
 } from '../../../common/pure/labels/labels.ts';
+import { loginsIn } from '../../../common/pure/routes/login-address.ts';
 import type { JsonRecord } from '../../../common/pure/text/json.ts';
 import { stackNamespaceLabel, type ReleaseService } from '../../../proto/http/release-request.ts';
+import type { ComposeModel } from '../model.ts';
 import { translateContainer } from './container.ts';
 import { readExtension } from './extension.ts';
 import { withErrorPages, withRouteSecret } from './files.ts';
@@ -30,7 +34,8 @@ import {
   plainLabel,
   labelsByRoute,
 } from '../../../common/pure/routes/route-names.ts';
-import { withLoginNames, addLoginRoutes } from './logins.ts';
+
+type Labels = ReadonlyMap<string, string>;
 
 const translatedKeys = `image build platform pull_policy entrypoint command environment labels
   container_name hostname user group_add working_dir init tty stdin_open read_only stop_signal
@@ -205,4 +210,26 @@ function placementOf({ service }: ServiceScope): JsonRecord {
     MaxReplicas: max_replicas_per_node,
     Platforms: OS ? [{ OS, Architecture }] : undefined,
   };
+}
+
+/** Gives a login service of the project the name that it has in the cluster. */
+function withLoginNames(model: ComposeModel, labels: Labels): Labels {
+  const renamed = loginsIn(labels)
+    .filter(({ service }) => Object.hasOwn(model.services, service))
+    .map(({ label, service, port, path }): [string, string] => [
+      label,
+      `${objectName(`${model.name}_${service}`)}:${port}${path}`,
+    ]);
+  return new Map([...labels, ...renamed]);
+}
+
+/** The proxies reach a service only through a route, so each port that is asked and has none gets one without a host. */
+function addLoginRoutes({ labels, askedPorts }: ServiceScope, own: Labels): void {
+  const routed = [...labelsByRoute(new Map([...labels, ...own])).values()]
+    .filter(makesRoute)
+    .map((route) => Number(labelWord(route, RouteLabel.port)));
+  for (const port of askedPorts.filter((one) => !routed.includes(one))) {
+    labels.set(routeLabel(LoginLabel.authOnly, `auth-${port}`), 'true');
+    labels.set(routeLabel(RouteLabel.port, `auth-${port}`), String(port));
+  }
 }

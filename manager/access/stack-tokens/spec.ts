@@ -3,9 +3,11 @@ import { attempt, isShoalError } from '../../../common/pure/errors.ts';
 import { filesLabel } from '../../../common/pure/labels/labels.ts';
 import { routeSecretsIn } from '../../../common/pure/routes/route-secret-name.ts';
 import { isGranted } from '../../../common/pure/access/stack-scope.ts';
+import { proxiesAskedFor, type ProxyKind } from '../../../common/pure/stacks/proxy-marks.ts';
 import { parseTreeReferences } from '../../../common/pure/stacks/tree-mounts.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { mayUseTree, ownsVolume } from '../../stacks/plan/rules/owners.ts';
+import { servicesOfStack } from '../../stacks/rules/stack.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { nodesAsked, nodesWithImage, type Nodes } from '../../stacks/plan/local-images.ts';
 import { askNodes } from '../../volumes/api/survey.ts';
@@ -13,11 +15,19 @@ import { addressRefusals } from './addresses.ts';
 import { foreignImage, imageRefusals, needsRegistry } from './images.ts';
 import { identityRefusals } from './names.ts';
 import { listenerRefusals, portRefusals } from './ports.ts';
-import { proxyRefusals } from './proxies.ts';
 import { fileRefusals, referenceRefusals, shareRefusals, type RequestLimit } from './references.ts';
-import type { Refusal } from '../scope/refusal.ts';
+import { unlessGranted, type Refusal, type Limit } from '../scope/refusal.ts';
 import { trafficRefusals } from './traffic.ts';
 import { foreignVolume, namedVolumes } from '../scope/volumes.ts';
+
+/** A node expands a template in a variable's name too, so the name may become `VIRTUAL_HOST`. */
+const templatedName = /^[^=]*\{\{/;
+
+const settingNames: Readonly<Record<ProxyKind, RegExp>> = {
+  traefik: /^traefik\./i,
+  caddy: /^caddy/,
+  'nginx-proxy': new RegExp(`^VIRTUAL_|${templatedName.source}`),
+};
 
 /** The refusals that follow from the store. The spec may be a client's or an admitted one. */
 export function specRefusals(limit: RequestLimit, spec: ServiceSpec): Refusal[] {
@@ -80,4 +90,34 @@ export async function engineRefusals(
     ...(mayBeLocal ? [foreignImage(image)] : []),
     ...(await listenerRefusals(limit, nodes, spec)),
   ];
+}
+
+/**
+ * A proxy that reads the engine's socket obeys the labels of every stack, and its rules can match any host name.
+ * A stack keeps the settings that one of its services has, if none of them changes.
+ */
+function proxyRefusals(limit: Limit, spec: ServiceSpec): Refusal[] {
+  const { labels = new Map<string, string>(), env = [] } = spec.task?.container ?? {};
+  const kinds = new Set([...proxiesAskedFor(spec.labels, []), ...proxiesAskedFor(labels, env)]);
+  if (env.some((entry) => templatedName.test(entry))) kinds.add('nginx-proxy');
+  return [...kinds].flatMap((kind) => {
+    const wanted = settingsOf(spec, kind);
+    const own = servicesOfStack(limit.view, limit.stack);
+    if (own.some(({ current }) => settingsOf(current.spec, kind) === wanted)) return [];
+    return unlessGranted(limit, 'proxy', kind, {
+      key: kind === 'nginx-proxy' ? 'environment' : 'labels',
+      text: `a new or changed setting for ${kind} can claim the host names of other stacks`,
+    });
+  });
+}
+
+function settingsOf({ labels, task }: ServiceSpec, kind: ProxyKind): string {
+  const ofLabels = [labels, task?.container?.labels ?? []].map((one) =>
+    [...one].map(([name, value]) => `${name}=${value}`),
+  );
+  return JSON.stringify(
+    [...ofLabels, task?.container?.env ?? []].map((entries) =>
+      entries.filter((entry) => settingNames[kind].test(entry)).toSorted(),
+    ),
+  );
 }

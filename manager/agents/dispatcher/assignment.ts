@@ -1,8 +1,21 @@
-import { newAssignment, newNodeNetwork } from '../../../proto/gen/dispatcher.ts';
-import type { Assignment, NodeNetwork } from '../../../proto/gen/dispatcher.ts';
-import { type LogDriver, PublishMode, type TaskSpec } from '../../../proto/gen/specs.ts';
+import { composeNames } from '../../../common/pure/docker/share-targets.ts';
+import { previewLabel } from '../../../common/pure/stacks/previews.ts';
+import {
+  newAssignment,
+  newNodeNetwork,
+  type Assignment,
+  type NodeNetwork,
+} from '../../../proto/gen/dispatcher.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import {
+  PublishMode,
+  type LogDriver,
+  type TaskSpec,
+  type ServiceSpec,
+} from '../../../proto/gen/specs.ts';
 import { ComposeLabel, rotateLogsLabel } from '../../../common/pure/labels/labels.ts';
 import { isOverlay, isPredefinedNetwork } from '../../../common/pure/net/network-kinds.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { nodeLocalNetworks } from '../../allocator/attachments.ts';
 import { networkWithId } from '../../allocator/predefined-networks.ts';
 import { hasBehaviour } from '../../specs/services/behaviours.ts';
@@ -10,7 +23,6 @@ import { shownSlot } from '../../specs/services/job.ts';
 import type { NetworkRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { withComposeLabels } from './compose-labels.ts';
 import { withLogin } from './task-login.ts';
 import { withSharing } from './sharing.ts';
 import { withIdentity } from './slot-identity.ts';
@@ -19,7 +31,6 @@ import { requestDrainOf } from './request-drain.ts';
 import { isDeployed } from '../../stacks/rules/deployed.ts';
 import { fileDeployOf } from '../../stacks/files/rules/file-conflicts.ts';
 import { readinessChecksOf } from './readiness.ts';
-import { withPreviewLabel } from './preview-label.ts';
 import { volumesToSeed, assignedVolumes } from '../../volumes/rules/assigned.ts';
 import { withPin } from '../../images/rules/image-pin.ts';
 import { keepsImage } from '../../lifecycle/image-holders.ts';
@@ -123,4 +134,33 @@ export function concernsNode(before: TaskRow, after: TaskRow): boolean {
     before.addresses !== after.addresses ||
     before.revision !== after.revision
   );
+}
+
+/**
+ * Adds the labels from which programs such as Traefik derive names. They are in no stored spec, so they replace no task.
+ * Never add `com.docker.compose.config-hash` or `.oneoff`: Compose finds its own containers by them.
+ */
+function withComposeLabels(view: StoreView, spec: ServiceSpec, task: TaskSpec): TaskSpec {
+  const names = isDeployed(view, spec) ? composeNames(spec) : undefined;
+  if (names === undefined || task.container === undefined) return task;
+  const labels = new Map([
+    ['com.docker.compose.project', names.project],
+    ['com.docker.compose.service', names.service],
+    ...task.container.labels,
+  ]);
+  return { ...task, container: { ...task.container, labels } };
+}
+
+/** Makes the node label the volumes that it creates for a preview's task. An external volume lacks the stack's label, and gets none. */
+function withPreviewLabel(view: StoreView, assignment: Assignment): Assignment {
+  const { spec, serviceLabels } = assignment;
+  const stack = serviceLabels.get(stackNamespaceLabel);
+  const preview = stack === undefined ? undefined : view.row(Table.stacks, stack)?.releases.preview;
+  if (preview?.removingSinceMs !== 0 || spec?.container === undefined) return assignment;
+  const mounts = spec.container.mounts.map((mount) =>
+    mount.volumeLabels.get(stackNamespaceLabel) === stack
+      ? { ...mount, volumeLabels: new Map(mount.volumeLabels).set(previewLabel, preview.id) }
+      : mount,
+  );
+  return { ...assignment, spec: { ...spec, container: { ...spec.container, mounts } } };
 }

@@ -10,13 +10,13 @@ import type { HeartbeatRequest, ProbeReport } from '../../../proto/gen/dispatche
 import type { ObservedNode } from '../../../proto/gen/managers.ts';
 import { Impairment, NodeState } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
+import { deadlines } from '../../deadlines.ts';
 import { Suspects } from '../liveness/suspects.ts';
 import type { Rule } from '../liveness/verdict.ts';
 import type { LivenessPort, NodeTraits } from '../observed/port.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { isBelowFloor } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import { EngineOutages } from './engine-outages.ts';
 import { endSession, type NodeSession, type Sessions } from './sessions.ts';
 import type { StatusWriter } from './status-writer.ts';
 import { impairmentOf } from '../../lifecycle/node-health.ts';
@@ -265,4 +265,28 @@ function bounded({ answering, silent }: ProbeReport): ProbeReport {
   const cut = (ids: readonly string[]): string[] =>
     ids.slice(0, limits.reportedPeers).filter((id) => id.length <= nodeIdLengthMax);
   return newProbeReport({ answering: cut(answering), silent: cut(silent) });
+}
+
+/** Tracks since when the Docker Engine of each ready node has been unavailable. Not replicated. */
+class EngineOutages {
+  readonly #sinceMs = new Map<NodeId, number>();
+
+  /** Starts or ends the node's engine outage according to its row at `nowMs`. */
+  note({ id, status }: NodeRow, nowMs: number): void {
+    const isAway = status.description?.engineAvailable === false;
+    if (!isAway || status.state !== NodeState.nodeReady) this.#sinceMs.delete(id);
+    else if (!this.#sinceMs.has(id)) this.#sinceMs.set(id, nowMs);
+  }
+
+  forget(nodeId: NodeId): void {
+    this.#sinceMs.delete(nodeId);
+  }
+
+  /** Returns the nodes whose engine has been unavailable for `deadlines.engineAwayMs` or longer. */
+  lost(nowMs: number): NodeId[] {
+    const away = [...this.#sinceMs];
+    return away
+      .filter(([, sinceMs]) => nowMs - sinceMs >= deadlines.engineAwayMs)
+      .map(([nodeId]) => nodeId);
+  }
 }

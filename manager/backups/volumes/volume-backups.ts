@@ -1,4 +1,5 @@
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { Wakeup } from '../../../common/run/wakeup.ts';
 import { BackupPass, type BackupResult, type BackUpVolumeJob } from '../../../proto/gen/backups.ts';
@@ -6,6 +7,8 @@ import {
   TaskState,
   VolumeOperationKind,
   VolumeOperationState,
+  newBackupPause,
+  type BackupPause,
 } from '../../../proto/gen/objects.ts';
 import { distrustsParent } from '../rules/backup-checks.ts';
 import { backupMethod, extraDumpSeries, recordsFiles } from '../rules/backup-method.ts';
@@ -30,7 +33,6 @@ import type { NodeBackupClient } from '../repository/node-client.ts';
 import { NodeJobs, type JobNode, type NodeJobParts } from '../repository/node-jobs.ts';
 import { isUp } from '../../store/task-state.ts';
 import { whichVanished } from '../../volumes/rules/vanished.ts';
-import { pauseOf } from './pauses.ts';
 import { activeStandby } from '../../standby/rules/pairs.ts';
 import { backUpPair, type Batch } from './standby-backups.ts';
 import { deadlines } from '../../deadlines.ts';
@@ -279,4 +281,11 @@ function commandJob(
   throw refused(
     `service ${service.current.spec.name} has no running task in which to run the command`,
   );
+}
+
+/** What to store of a backup's pause. Undefined if no container was paused. */
+function pauseOf(result: BackupResult): BackupPause | undefined {
+  if (result.pausedMs === 0) return undefined;
+  const reason = result.pauseReason.slice(0, limits.taskTextLength).toWellFormed();
+  return newBackupPause({ durationMs: result.pausedMs, method: result.pauseMethod, reason });
 }

@@ -1,5 +1,7 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { ClusterEvent } from '../../../proto/ports/cluster-api.ts';
-import { EventQueue } from './event-queue.ts';
 
 /** Past events of one type that `GET /events` can replay. The engine keeps the same number. */
 export const maxEventMemory = 256;
@@ -49,5 +51,35 @@ export class EventHistory {
   #past(): readonly ClusterEvent[] {
     const all = [...this.#ofType.values()].flat();
     return all.sort((left, right) => left.number - right.number).map(({ event }) => event);
+  }
+}
+
+/** Bounded queue of cluster events for one subscriber. */
+class EventQueue {
+  readonly #pushed = new Wakeup();
+  #events: ClusterEvent[] = [];
+  #hasOverflowed = false;
+
+  push(event: ClusterEvent): void {
+    if (this.#events.length >= limits.watchQueueEvents) this.#hasOverflowed = true;
+    else this.#events.push(event);
+    this.#pushed.notify();
+  }
+
+  /**
+   * Waits for events and returns all queued ones, or none if `signal` aborts.
+   *
+   * @throws ShoalError `tooBusy` if the queue overflowed
+   */
+  async take(signal: AbortSignal): Promise<readonly ClusterEvent[]> {
+    while (this.#events.length === 0 && !signal.aborted) await this.#pushed.wait(signal);
+    if (this.#hasOverflowed)
+      throw new ShoalError(
+        'tooBusy',
+        'the client reads events too slowly: its event queue overflowed',
+      );
+    const events = this.#events;
+    this.#events = [];
+    return events;
   }
 }

@@ -1,12 +1,23 @@
+import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
+import { proxyKinds } from '../../../common/pure/stacks/proxy-marks.ts';
 import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceId } from '../../../common/pure/ids.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import {
+  MountType,
+  LinkRole,
+  newGroupLink,
+  newGroupSettings,
+  type ServiceSpec,
+} from '../../../proto/gen/specs.ts';
+import { sharesOf } from '../../specs/services/shares.ts';
+import { shortName, stackOf } from '../../stacks/rules/stack.ts';
 import { hashesOf } from '../../volumes/rules/file-trees.ts';
 import type { SecretCertificates } from '../../https/secret-certificate.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceUpdateReason } from '../../reports/timeline/reasons.ts';
+import { checkTransition } from '../../volumes/transition/check.ts';
 import { newJobWarnings, refuseOneOff } from './job.ts';
 import { checkRouteSecret } from '../routes/route-secret.ts';
 import { secretReads } from '../secrets/secret.ts';
@@ -21,7 +32,6 @@ import { dormantLabelsOf } from '../../specs/services/label-sets.ts';
 import { dormantLabelWarning, withoutDormantLabels } from '../validate/dormant-labels.ts';
 import { privatePortWarnings, serviceLabelWarnings, withHostOptions } from './labels.ts';
 import { resolveNetworks } from './networks.ts';
-import { withOperatorVolumes } from './operator-volumes.ts';
 import { keepingAddresses, portAddressWarnings } from './port-addresses.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
 import { withRollout } from './rollout.ts';
@@ -43,13 +53,10 @@ import { checkServiceSpec } from '../validate/service-spec.ts';
 import { checkServiceUpdate } from '../validate/service-update.ts';
 import { volumeWarnings } from '../validate/volume-labels.ts';
 import { pendingReplicaWarning, withDeclaredPolicy, type WriterAdmission } from './writers.ts';
-import { withShareLink } from './share-link.ts';
-import type { StackScope } from '../../../common/pure/access/stack-scope.ts';
+import { isGranted, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import { checkVolumesApart } from '../../access/scope/volumes.ts';
-import { withBarredProxies } from './barred-proxies.ts';
 import { withStandbys } from './standby-labels.ts';
 import { admitStandbys } from './standbys.ts';
-import { admitData } from './data.ts';
 import { withIsolation } from './isolation.ts';
 import { forcedPinWarnings, unpinOps } from '../../images/rules/image-pin.ts';
 import { keepingPortsClosed } from '../../specs/ports/private-ports.ts';
@@ -217,4 +224,79 @@ function completeSpec(
   const whole = withRollout(view, withStandbys(view, withIsolation(view, declared), current), row);
   checkLabelLevels(view, spec, current);
   return whole;
+}
+
+/** Records the proxies that an image of a stack token's choice may not configure. The record stays for as long as the image does. */
+function withBarredProxies(
+  spec: ServiceSpec,
+  scope: StackScope | undefined,
+  current: ServiceSpec | undefined,
+): ServiceSpec {
+  const isSameImage = current?.task?.container?.image === spec.task?.container?.image;
+  const kept = isSameImage ? current?.barredProxies : undefined;
+  if (scope !== undefined)
+    return {
+      ...spec,
+      barredProxies: (kept ?? proxyKinds).filter((kind) => !isGranted(scope, 'proxy', kind)),
+    };
+  // A release admits its planned specs again, without the token.
+  return spec.barredProxies.length > 0 ? spec : { ...spec, barredProxies: kept ?? [] };
+}
+
+/** Passes a change of one service through the transition check. The Docker API cannot ask, so it returns warnings. @throws ShoalError `failedPrecondition` */
+function admitData(
+  view: StoreView,
+  id: string,
+  spec: ServiceSpec,
+  before: ServiceRow | undefined,
+): readonly string[] {
+  const stack = stackOf(spec);
+  const action = before ? 'update' : 'create';
+  const change = {
+    id,
+    name: shortName(stack, spec),
+    action,
+    before,
+    spec,
+    restarts: true,
+  } as const;
+  const findings = checkTransition({ kind: 'update', view, stack, services: [change] });
+  const refusal = findings.find(({ effect }) => effect === 'refuse');
+  if (refusal !== undefined) throw new ShoalError('failedPrecondition', refusal.text);
+  return findings.filter(({ hidesData }) => hidesData).map(({ text }) => text);
+}
+
+/**
+ * Records the volumes that an operator's spec mounts. An admin's update keeps the record of each mount that stays without a driver or
+ * options, so that scaling or restarting the service does not give the operator's container a host path.
+ */
+function withOperatorVolumes(
+  spec: ServiceSpec,
+  role: ApiRole | undefined,
+  current: ServiceSpec | undefined,
+): ServiceSpec {
+  const operatorVolumes = (spec.task?.container?.mounts ?? [])
+    .filter(({ type, source }) => type === MountType.volume && source !== '')
+    .filter(({ volumeDriver }) => volumeDriver === '' || volumeDriver === 'local')
+    .filter(({ volumeDriverOptions }) => volumeDriverOptions.size === 0)
+    .map(({ source }) => source)
+    .filter(
+      (source) =>
+        role === 'operator' || [spec, current].some((one) => one?.operatorVolumes.includes(source)),
+    );
+  return { ...spec, operatorVolumes };
+}
+
+/** Makes a service that shares another's container a placement group, if only of one, so that it follows a target outside its project. */
+function withShareLink(spec: ServiceSpec): ServiceSpec {
+  const isGlobal = spec.mode?.mode?.kind.startsWith('global') === true;
+  const follows = sharesOf(spec).length > 0 && !isGlobal;
+  if (!follows && spec.group === undefined) return spec;
+  const own = newGroupLink({ key: `=${spec.name}`, role: LinkRole.linkRequired });
+  const others = spec.group?.links.filter(({ key }) => !key.startsWith('=')) ?? [];
+  const links = follows ? [...others, own] : others;
+  return {
+    ...spec,
+    group: links.length > 0 ? newGroupSettings({ ...spec.group, links }) : undefined,
+  };
 }

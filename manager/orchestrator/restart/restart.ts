@@ -1,5 +1,7 @@
 import { Facet, newTaskMove, Table, TaskState } from '../../../proto/gen/objects.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
+import { keepsContainer } from '../../lifecycle/in-place.ts';
+import { isRebooting } from '../../specs/nodes/reboot.ts';
 import {
   noDecision,
   placeholderId,
@@ -16,6 +18,7 @@ import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { restartableSlots } from '../job/run-slots.ts';
 import { readJob } from '../job/runs.ts';
+import { inChunks } from '../slot/chunks.ts';
 import { earlier } from '../slot/decision-time.ts';
 import {
   createTask,
@@ -36,7 +39,6 @@ import { nodeLoss } from '../../lifecycle/course.ts';
 import { isPlannedStop, needsReplacement, planRestart, type RestartStep } from './plan-restart.ts';
 import { isStopped } from '../../store/replicas.ts';
 import { isOfStopped } from '../../stacks/rules/stopped.ts';
-import { clearStoppedSlot } from './stopped.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
 import {
   tasksRegroupedBy,
@@ -214,4 +216,21 @@ function reasonOf(step: Extract<RestartStep, { kind: 'restart' }>): string {
   // A task that has not ended is the needless replacement of a job's task that completed.
   const hasFailed = isTerminal(step.task) && step.task.reportedState !== TaskState.complete;
   return hasFailed ? 'task failed' : 'task completed';
+}
+
+/**
+ * Removes the tasks of a stopped service's slot, except those whose container can start again where it is. No decider creates a task
+ * for a stopped service; a start fills the slots that are then free.
+ */
+function clearStoppedSlot(view: StoreView, service: ServiceRow, { tasks }: Slot): readonly Draft[] {
+  const steps = tasks
+    .filter((task) => task.desiredState < TaskState.remove && !staysStopped(view, task))
+    .map((task) => ({ ops: [putDesired(task, { state: TaskState.remove })], reads: [] }));
+  return inChunks(steps, { reason: 'scale down', reads: [readServiceSpec(service.id, service)] });
+}
+
+function staysStopped(view: StoreView, task: TaskRow): boolean {
+  if (task.reportedState < TaskState.starting || !keepsContainer(view, task)) return false;
+  const loss = nodeLoss(view, task);
+  return loss === undefined || loss === 'down' || isRebooting(view.node(task.nodeId));
 }

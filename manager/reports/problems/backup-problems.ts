@@ -1,14 +1,21 @@
 import { BackupLabel } from '../../../common/pure/labels/labels.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
-import { Table, type BackupState, type BackupSuccess } from '../../../proto/gen/objects.ts';
+import {
+  Table,
+  type BackupState,
+  type BackupSuccess,
+  type BackupChecks,
+} from '../../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
+import { damageRemedy, describeDamage, targetArgument } from '../../backups/rules/backup-damage.ts';
 import { backupSettingsOf } from '../../backups/rules/backup-labels.ts';
 import { otherOwnerRemedy, ownedByOther } from '../../backups/rules/location-owner.ts';
 import {
   backupRepository,
   backupSources,
   clusterTarget,
+  storedBackups,
   type BackupSource,
 } from '../../backups/rules/backups.ts';
 import { isBound, needsHome } from '../../volumes/rules/mounts.ts';
@@ -17,10 +24,14 @@ import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/u
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { checkFindings } from './backup-check-problems.ts';
 import { errorWithOutput } from '../../backups/rules/command-output.ts';
 import { lostBackup } from '../../backups/rules/lost-backup.ts';
 import { backupCoverage, restoredBackup } from '../../backups/rules/backup-coverage.ts';
+
+/** Fewer failures in a row may be an outage of the storage, or a lock. */
+const failuresShown = 3;
+
+type CheckFinding = Pick<VolumeProblem, 'Kind' | 'Message' | 'Remedy'>;
 
 /** How long after its scheduled time a backup that has not ended is overdue. */
 const overdueAfterMs = 3_600_000;
@@ -167,4 +178,30 @@ function namesOf(sources: readonly BackupSource[]): readonly string[] {
 
 function timeText(atMs: number): string {
   return formatRfc3339(atMs).replace(/\.\d+/, '');
+}
+
+/** Damage in the backups of a volume or of the cluster, and checks that keep failing. */
+function checkFindings(view: StoreView, target: string): readonly CheckFinding[] {
+  const checks: BackupChecks | undefined = storedBackups(view, target)?.state.checks;
+  if (checks === undefined) return [];
+  const what = target === clusterTarget ? 'the cluster' : describeVolume(target);
+  const findings: CheckFinding[] = [];
+  const damage = describeDamage(checks);
+  if (damage !== '')
+    findings.push({
+      Kind: 'backup-damaged',
+      Message: `the backups of ${what} are damaged: ${damage}`,
+      Remedy: damageRemedy(checks, target),
+    });
+  const reads = backupRepository(view)?.spec.skipsReading !== true;
+  const failure = [checks.failure, reads ? checks.readFailure : undefined].find(
+    (each) => each !== undefined && each.count >= failuresShown,
+  );
+  if (failure !== undefined)
+    findings.push({
+      Kind: 'backup-unverified',
+      Message: `the checks of the backups of ${what} keep failing: ${failure.error}`,
+      Remedy: `remove the cause: Shoal tries again, and "shoal volume verify ${targetArgument(target)}" checks now`,
+    });
+  return findings;
 }

@@ -1,13 +1,23 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { labelWord, VerbLabel } from '../../../common/pure/labels/labels.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
+import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
-import type { Project, ReleaseAuthor, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import type {
+  Project,
+  ReleaseAuthor,
+  ReleaseCaller,
+  ProjectService,
+} from '../../../proto/ports/stack-api.ts';
 import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type * as http from '../../../proto/http/stacks.ts';
+import { serviceNamed } from '../../controlapi/services/service.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { isJobSpec } from '../../store/job.ts';
+import type { StoreView } from '../../store/view.ts';
 import { activeRelease, checkStackName } from '../rules/stack.ts';
 import type { OutageSources } from '../release/rules/outage.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
@@ -23,7 +33,6 @@ import { goalOfOneOff } from '../one-offs/plan-one-off.ts';
 import { chooseImages } from './images.ts';
 import { checkAcceptedPaths, newPathsOf } from './paths.ts';
 import { goalOfProject, planGoal, type Goal, type PlanContext, type Planned } from './plan.ts';
-import { withPulls } from './pulls.ts';
 import { stalePlan, type StagingParts } from '../release/staging.ts';
 import { planPreferredHomes, preferredPaths } from './homes.ts';
 import { withOwnPreferences, type LookedUpProject } from '../../access/stack-tokens/project.ts';
@@ -32,7 +41,6 @@ import { checkedPlan, refusedProject, withErrors } from './checked-plan.ts';
 import { planWithPreview } from '../previews/plan-preview.ts';
 import { oversizedVolumes } from '../../standby/api/standby-fit.ts';
 import { convertedSizes } from './standbys.ts';
-import { withTimeoutWarnings } from './timeout.ts';
 import { planCheckpoint, withRerunWarning } from '../checkpoints/plan-checkpoint.ts';
 import { planCopy, withoutExternal } from './copy.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
@@ -273,4 +281,34 @@ export function checkAccepted(
     ({ ID, Text }) => `${Text} [--accept ${shellQuote(ID)}]`,
   );
   if (open.length > 0) throw invalid(`the release needs an answer: ${open.join(' ')}`);
+}
+
+/**
+ * Looks up again the tags that `shoal compose pull` has marked. A job cannot carry the mark, because
+ * a new spec runs it, so it follows a marked service with the same image.
+ */
+function withPulls(view: StoreView, project: Project): Project {
+  const imageOf = ({ spec }: ProjectService): string | undefined => spec.task?.container?.image;
+  const marked = project.services.filter(({ spec }) => {
+    const labels = serviceNamed(view, spec.name)?.current.spec.labels;
+    return labels !== undefined && labelWord(labels, VerbLabel.pull) === 'true';
+  });
+  const images = new Set(marked.map(imageOf));
+  const services = project.services.map((one) =>
+    marked.includes(one) || (isJobSpec(one.spec) && images.has(imageOf(one)))
+      ? { ...one, pull: true }
+      : one,
+  );
+  return { ...project, services };
+}
+
+/** Warns of each service whose old task may take longer to stop than an explicit timeout allows. */
+function withTimeoutWarnings({ plan, services }: Planned, seconds: number): StackPlan {
+  const warnings = services.flatMap(({ name, before, downtime }) => {
+    const grace = (before?.current.spec.task?.container?.stopGracePeriodNs ?? 0) / 1e9;
+    if (seconds <= 0 || grace < seconds || downtime === 'none') return [];
+    const Message = `its old task may take ${grace} s to stop (stop_grace_period), but the release fails after ${seconds} s. Without a timeout, the release waits for the stop`;
+    return { Service: name, Message };
+  });
+  return { ...plan, Warnings: [...plan.Warnings, ...warnings] };
 }

@@ -4,18 +4,21 @@ import { standbyLabel } from '../../../common/pure/labels/labels.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { StandbyApi, StandbyOrder } from '../../../proto/ports/standby-api.ts';
 import { submitAnyway, submitChange, type Change } from '../../proposer/submit.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
+import { putHome, readVolume } from '../../volumes/rules/changes.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { addChange, growChange, removeChange } from './standby-changes.ts';
+import { standbyState } from '../rules/state.ts';
+import { addChange, growChange, removeChange, type FoundOrder } from './standby-changes.ts';
 import { checkDataFits } from './standby-fit.ts';
 import { overrideChange } from './standby-override.ts';
-import { verifyChange } from './standby-verify.ts';
 import type { VolumeParts } from '../../volumes/api/survey.ts';
-import { isDifferent } from '../rules/trust.ts';
+import { isDifferent, withComparison } from '../rules/trust.ts';
+import { describePair } from './standby-plans.ts';
 
 interface StandbyParts extends VolumeParts {
   readonly newServiceId: () => string;
@@ -76,4 +79,37 @@ function findVolume(view: StoreView, name: string, verb: StandbyOrder['verb']): 
       ? `volume ${name} has no home: give it one with the service label shoal.volumes=exclusive or with "shoal volume adopt"`
       : `volume ${name} has no standby`,
   );
+}
+
+/** The change set of `shoal volume standby verify`. */
+function verifyChange(view: StoreView, { rows, start }: FoundOrder): Change<StandbyChange> {
+  for (const row of rows) {
+    const why = whyNotNow(view, row);
+    if (why !== undefined) throw refused(`cannot verify volume ${row.id}: ${why}`);
+  }
+  return {
+    reason: reasonWith('standby comparison started', rows.map(({ id }) => id).join(', ')),
+    reads: rows.flatMap(({ id }) => readVolume(view, id)),
+    claims: [],
+    ops: rows.flatMap(({ id, home }) => {
+      const pair = home.standby;
+      // A new beginning would delay the first verification, which a failover waits for.
+      if (pair === undefined || (pair.check?.isRunning === true && !pair.check.isTrusted))
+        return [];
+      const check = withComparison(pair.check, start.startedAtMs);
+      return putHome(id, { ...home, standby: { ...pair, check } });
+    }),
+    result: {
+      Volumes: rows.map((row) => describePair(view, row, 'verify')),
+      OperationID: '',
+      Warnings: [],
+    },
+  };
+}
+
+function whyNotNow(view: StoreView, row: VolumeRow): string | undefined {
+  const { state, reason } = standbyState(view, row) ?? {};
+  return state === 'in-sync'
+    ? undefined
+    : `its standby is not in sync (${reason || state}); see "shoal status"`;
 }

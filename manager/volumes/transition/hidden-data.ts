@@ -1,4 +1,9 @@
 // Data that a service has or had at a path, and no longer finds there.
+import {
+  databaseAtPath,
+  pgdataIn,
+  usualDirectory,
+} from '../../../common/pure/volumes/databases.ts';
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { Table, type DataMount } from '../../../proto/gen/objects.ts';
@@ -31,7 +36,6 @@ import {
   type ServiceChange,
   type Transition,
 } from './transition.ts';
-import { leftPgdata } from './pgdata.ts';
 import { copiesOf } from '../rules/copies.ts';
 import { isAtOrBelow } from '../rules/databases/seen-databases.ts';
 import { postgresGuide } from '../../../common/pure/volumes/database-versions.ts';
@@ -239,4 +243,22 @@ export function* foreignVolumes(transition: Transition): Iterable<DataFinding> {
         };
     }
   }
+}
+
+/** The directory to which the `PGDATA` of the service, or else of its image, no longer points; empty if there is none. */
+function leftPgdata(transition: Transition, spec: ServiceSpec, old: DataMount): string {
+  const { image = '', env } = spec.task?.container ?? {};
+  if (pgdataIn(env) === old.pgdata && image === old.image) return '';
+  const ofImage = (name: string): string => transition.images?.get(name)?.pgdata ?? '';
+  const was = old.pgdata || ofImage(old.image) || likelyDirectory(transition, old);
+  const is = pgdataIn(env) || ofImage(image) || (old.pgdata && usualDirectory(image, []));
+  return is === '' || is === was ? '' : was;
+}
+
+function likelyDirectory({ view }: Transition, { volume, place, target }: DataMount): string {
+  const file = copiesOf(view, volume)
+    .map(({ copy }) => `${volume}/${copy.databaseFile}`)
+    .find((path) => path.endsWith('/PG_VERSION') && isAtOrBelow(path, place));
+  if (file !== undefined) return target + file.slice(place.length, file.lastIndexOf('/'));
+  return databaseAtPath(target) === 'PostgreSQL' ? target : '';
 }

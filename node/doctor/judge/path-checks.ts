@@ -3,7 +3,6 @@ import { peerPort, tunnelDevice } from '../../../common/pure/net/data-plane.ts';
 import { shortList } from '../../../common/pure/text/phrases.ts';
 import { newProbeArrival, type ProbeArrival } from '../../../proto/gen/diagnosis.ts';
 import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
-import { isMixed, natVerdict } from './nat.ts';
 import {
   eachNode,
   fail,
@@ -17,7 +16,12 @@ import {
   type Observation,
   type CheckResult,
 } from './observation.ts';
-import { networkMtuRemedy, portRemedy } from '../../../common/pure/net/path-diagnosis.ts';
+import {
+  networkMtuRemedy,
+  portRemedy,
+  addressRealm,
+  natRemedy,
+} from '../../../common/pure/net/path-diagnosis.ts';
 import { hasTunnel, isSpareTunnel, lacksWireGuard, noWireGuard, reportedMtu } from './tunnels.ts';
 import { probedSizeUpTo } from './mtu-ladder.ts';
 
@@ -248,4 +252,32 @@ function sendersText(senders: readonly Path[], all: readonly Path[]): string {
 
 function namesOf(paths: readonly Path[]): string[] {
   return paths.map(({ sender }) => sender.name);
+}
+
+/** True for one private and one public IPv4 address. */
+function isMixed(left: string, right: string): boolean {
+  const [one, other] = [left, right].map(addressRealm);
+  return one !== undefined && other !== undefined && (one === 'public') !== (other === 'public');
+}
+
+/**
+ * Explains a sender's lost probes by NAT; undefined when nothing points to it.
+ * A node accepts VXLAN only from its peers' data path addresses, so no firewall rule repairs a translated path.
+ */
+function natVerdict(
+  { dataPathAddress }: NodeObservation,
+  receiver: NodeObservation,
+  nodes: readonly NodeObservation[],
+): CheckResult | undefined {
+  const { sources = [] } = receiver;
+  if (sources.includes(dataPathAddress)) return undefined;
+  const known = new Set(nodes.map((node) => node.dataPathAddress));
+  const strangers = sources.filter((source) => !known.has(source));
+  if (strangers.length > 0)
+    return fail(`NAT changes the source address to ${shortList(strangers.toSorted())}`, natRemedy);
+  if (!isMixed(dataPathAddress, receiver.dataPathAddress)) return undefined;
+  return fail(
+    'one address is public and the other private, so NAT is the likely cause',
+    `${natRemedy}; if the addresses are routed to each other, open the port in every firewall on the way`,
+  );
 }

@@ -8,14 +8,17 @@ import { newStackOrigin, type StackOrigin } from '../../../proto/gen/objects.ts'
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { JsonValue } from '../../../common/pure/text/json.ts';
-import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
+import type { ReleaseDependency, ReleaseGroup } from '../../../proto/http/release-request.ts';
 import type { PlanNote, ReleaseOptions } from '../../../proto/http/stacks.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
 import { readNetworkSpec } from './network-reader.ts';
 import { readSecretInput } from './secret.ts';
 import { readServiceSpec } from './service-spec-reader.ts';
-import { readGroup } from './group-reader.ts';
 import { previewSecondsMax } from '../../../common/pure/stacks/previews.ts';
+
+/** Characters of one service's links, which are stored in its spec. */
+const linksLengthMax = 65_536;
+const roles = { member: 'member', hub: 'hub', guest: 'guest', required: 'required' } as const;
 
 /** Services, networks, secrets or configs of one release. One change set starts it, and one prunes. */
 const objectsMax = 200;
@@ -276,4 +279,22 @@ export function readReleaseOptions(body: JsonFields): ReleaseOptions {
     State: one.choice('State', 'state', states, 'missing'),
   }));
   return { Answers: body.texts('Answers'), HostPaths, Basis: body.text('Basis'), TimeoutSeconds };
+}
+
+/** @throws ShoalError `invalidArgument`, `limitExceeded` */
+function readGroup(fields: JsonFields | undefined): ReleaseGroup | undefined {
+  if (fields === undefined) return undefined;
+  const Links = fields.children('Links').map((link) => ({
+    Key: link.text('Key'),
+    Network: link.text('Network'),
+    Role: link.choice('Role', 'role', roles, 'member'),
+    Reason: link.text('Reason'),
+  }));
+  if (Links.some(({ Key }) => Key === '')) throw invalid('each of Group.Links needs a Key');
+  if (JSON.stringify(Links).length > linksLengthMax)
+    throw new ShoalError(
+      'limitExceeded',
+      `Group.Links may have at most ${linksLengthMax} characters`,
+    );
+  return { Links, Constraints: fields.texts('Constraints'), Volumes: fields.texts('Volumes') };
 }

@@ -3,6 +3,7 @@ import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { textOf } from '../../../common/platform/engine/parse.ts';
+import { startProgram } from '../../../common/platform/programs.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot, ReadDataJob, TreeDifference } from '../../../proto/gen/backups.ts';
@@ -15,7 +16,6 @@ import { parseLine } from './restic-output.ts';
 import { restoreSnapshot } from './restic-restore.ts';
 import { unreadable, type Outcome, type ResticRunner } from './restic-runner.ts';
 import type { ScratchSpace } from './scratch-space.ts';
-import { treeDifference } from './tree-difference.ts';
 
 /** Keeps a command line well below the kernel's limit. */
 const idsPerCommand = 5000;
@@ -237,4 +237,29 @@ export class ResticChecker implements RepositoryChecker {
       return { ...(await restic.exit()), stdout: '' };
     });
   }
+}
+
+/** Compares the contents of a live directory with a restored one. Undefined if `diff` could not compare them. */
+async function treeDifference(
+  restored: string,
+  live: string,
+  signal: AbortSignal,
+): Promise<TreeDifference | undefined> {
+  const diff = startProgram('diff', ['-rq', '--no-dereference', '.', `${live}/`], {
+    cwd: restored,
+    env: { PATH: process.env['PATH'], LC_ALL: 'C' },
+    stdio: ['ignore', 'pipe', 'ignore'],
+    signal,
+  });
+  const counts = { changed: 0, added: 0, removed: 0 };
+  createInterface({ input: diff.stdout }).on('line', (line) => {
+    if (/^Only in ['"]?\./.test(line)) counts.removed += 1;
+    else if (line.startsWith('Only in ')) counts.added += 1;
+    // `diff` also reports two pipes or devices of the same kind.
+    else if (!/ is a (.+) while file .* is a \1$/.test(line)) counts.changed += 1;
+  });
+  const code = await diff.ended;
+  signal.throwIfAborted();
+  // The code is 2 if a file has vanished meanwhile, which is usual for a volume in use.
+  return code === 0 || code === 1 || Object.values(counts).some(Boolean) ? counts : undefined;
 }

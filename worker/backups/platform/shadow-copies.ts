@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { once } from 'node:events';
 import {
   mkdir,
   readdir,
@@ -10,6 +11,8 @@ import {
   symlink,
 } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { startProgram } from '../../../common/platform/programs.ts';
 import type { DiskRoom } from '../../../common/ports/disk-room.ts';
 import { syncDirectory } from '../../../common/platform/host-files.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
@@ -27,9 +30,15 @@ import { explained, unless } from '../../volumes/platform/file-errors.ts';
 import { directPath } from '../../volumes/platform/trees/beneath.ts';
 import { removeTree } from './backup-files.ts';
 import { HostShadowCopy } from './shadow-copy.ts';
-import { surveyTree } from './survey-tree.ts';
 import { KeptShadows } from './kept-shadows.ts';
 import { UnfinishedShadows } from './unfinished-shadows.ts';
+
+interface SurveyOptions {
+  readonly sinceMs: number;
+  /** The walk ends soon after this many entries. */
+  readonly entriesMax?: number;
+  readonly visit?: (bytes: number, changedMs: number, isLinked: boolean) => void;
+}
 
 const workNames: Readonly<Record<ShadowUse, string>> = {
   backup: 'shoal-backup',
@@ -194,4 +203,27 @@ async function mountPoints(): Promise<readonly string[]> {
       String.fromCodePoint(Number.parseInt(code, 8)),
     ),
   );
+}
+
+/** Uses `find`, which is many times faster than `measureTree` and follows no link below `root`. */
+async function surveyTree(
+  root: string,
+  { sinceMs, entriesMax = Infinity, visit }: SurveyOptions,
+  signal: AbortSignal,
+): Promise<TreeSurvey> {
+  const args = ['-H', root, '-printf', String.raw`%y %b %n %C@\n`];
+  const find = startProgram('find', args, { signal, stdio: ['ignore', 'pipe', 'ignore'] });
+  const survey = { entries: 0, sizeBytes: 0, changedBytes: 0 };
+  createInterface({ input: find.stdout }).on('line', (line) => {
+    const [type, blocks, links, ctime] = line.split(' ');
+    const shares = type === 'd' ? 1 : Math.max(1, Number(links));
+    const bytes = Math.ceil((Number(blocks) * 512) / shares) || 0;
+    survey.entries += 1;
+    survey.sizeBytes += bytes;
+    if (Number(ctime) * 1000 >= sinceMs) survey.changedBytes += bytes;
+    visit?.(bytes, Number(ctime) * 1000, shares > 1);
+    if (survey.entries > entriesMax) find.kill();
+  });
+  await once(find, 'close').finally(() => signal.throwIfAborted());
+  return survey;
 }

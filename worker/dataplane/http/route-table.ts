@@ -1,3 +1,4 @@
+import { mixName } from '../../../common/pure/random.ts';
 import { canonicalHeader, usualIdentityHeaders } from '../../../common/pure/routes/header-names.ts';
 import { defaultHost } from '../../../common/pure/routes/default-host.ts';
 import { AddressRanges, isIpAddress } from '../../../common/pure/net/address-ranges.ts';
@@ -7,7 +8,6 @@ import { Backend, type VersionSplit } from './backend.ts';
 import { PathMemory } from './path-memory.ts';
 import { RequestCounts } from './request-counts.ts';
 import { hasPathPrefix, lenientPath } from './request-path.ts';
-import { StickyCookie } from './sticky-cookie.ts';
 import { wildcardOf } from '../../../common/pure/routes/wildcard.ts';
 import { HeaderEdit } from './header-edit.ts';
 import { restrictsAccess } from '../../../common/pure/routes/service-routes.ts';
@@ -231,4 +231,26 @@ function canDial({ address, port }: ProxyBackend): boolean {
 function byPrecedence(left: Route, right: Route): number {
   const byLength = right.prefix.length - left.prefix.length;
   return byLength || (left.config.serviceId < right.config.serviceId ? -1 : 1);
+}
+
+/** The cookie that keeps a client on one task of a service. Its name differs by service, because services may share a host. */
+class StickyCookie {
+  readonly #name: string;
+  readonly #pattern: RegExp;
+
+  constructor(serviceId: string) {
+    this.#name = `shoal_${mixName(0, serviceId).toString(36)}`;
+    this.#pattern = new RegExp(`^cookie:(?:[^\\n]*;)?[ \\t]*${this.#name}=([\\w-]+)`, 'im');
+  }
+
+  /** Returns the cookie's value from a request's header lines. */
+  read(fields: string): string | undefined {
+    return this.#pattern.exec(fields)?.[1];
+  }
+
+  /** Returns the header line that sets the cookie for the browser session. */
+  line(value: string, isSecure: boolean): string {
+    const secure = isSecure ? '; Secure' : '';
+    return `Set-Cookie: ${this.#name}=${value}; Path=/; HttpOnly; SameSite=Lax${secure}\r\n`;
+  }
 }

@@ -1,7 +1,8 @@
 import { defaultHost } from '../../../common/pure/routes/default-host.ts';
 import { AddressRanges } from '../../../common/pure/net/address-ranges.ts';
+import { findRedirect, redirectTarget } from '../../../common/pure/routes/redirects.ts';
 import type { ProxyCertificate, ProxyHttp } from '../../../proto/gen/node.ts';
-import { UnnamedTls, type RouteGuards } from '../../../proto/gen/specs.ts';
+import { UnnamedTls, type RouteGuards, type Redirect } from '../../../proto/gen/specs.ts';
 import type { Backend } from './backend.ts';
 import { CertificateTable } from './certificate-table.ts';
 import { claimsHttps, OriginCache, originOf, type Origin, type Peer } from './forwarded.ts';
@@ -16,7 +17,6 @@ import {
   withoutParameters,
 } from './request-path.ts';
 import { RouteTable, type Route } from './route-table.ts';
-import { pathRedirect } from './path-redirect.ts';
 import { hasSameAccess } from './same-guards.ts';
 import { restrictsAccess } from '../../../common/pure/routes/service-routes.ts';
 
@@ -239,4 +239,14 @@ export function resourceOf({ target }: RequestHead): string {
 
 function answer(response: LocalResponse, route?: Route): Answer {
   return { kind: 'answer', route, response };
+}
+
+/** Answers a request that one of its route's redirects matches. @param resource the request's path and query */
+function pathRedirect(all: readonly Redirect[], resource: string): LocalResponse | undefined {
+  const path = pathOf(resource);
+  const rule = findRedirect(all, path);
+  if (rule === undefined) return undefined;
+  const query = [rule.query, resource.slice(path.length + 1)].filter(Boolean).join('&');
+  const location = `${redirectTarget(rule, path)}${query && `?${query}`}${rule.fragment}`;
+  return new LocalResponse(rule.status, '', `Location: ${location}\r\n`);
 }

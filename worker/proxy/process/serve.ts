@@ -1,4 +1,5 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { networkInterfaces } from 'node:os';
 import type { Log } from '../../../common/ports/log.ts';
 import type { Net } from '../../../common/ports/net.ts';
 import { dnsPort } from '../../../common/pure/net/data-plane.ts';
@@ -19,7 +20,6 @@ import { Responder } from './dns/responder.ts';
 import { DnsServer } from './dns/server.ts';
 import { proxyFiles } from './files.ts';
 import { HandleNet } from './handle-net.ts';
-import { hostAddresses, openFilesMax } from './host-info.ts';
 import { NodeHttpPlatform } from './http/node-platform.ts';
 import { NodeDatagrams } from './node-datagrams.ts';
 import { tcpHandles } from './tcp-handles.ts';
@@ -207,4 +207,20 @@ function watch(socket: ControlSocket, end: (ending: Ending) => void): void {
     if (state === 'folder gone') end({ reason: 'data root is gone', graceMs: 0 });
     else end({ reason: 'control socket was replaced', graceMs: terminationGraceMs });
   }
+}
+
+/** The addresses of this machine's running interfaces, except link-local IPv6 ones. Empty when they cannot be read. */
+function hostAddresses(): readonly string[] {
+  try {
+    const all = Object.values(networkInterfaces()).flatMap((entries) => entries ?? []);
+    return all.filter(({ scopeid }) => (scopeid ?? 0) === 0).map(({ address }) => address);
+  } catch {
+    return [];
+  }
+}
+
+/** How many files this process may open. Node has raised the soft limit to the hard one at its start. */
+async function openFilesMax(): Promise<number> {
+  const text = await readFile('/proc/self/limits', 'utf8').catch(() => '');
+  return Number(/^Max open files\s+(\d+)/m.exec(text)?.[1] ?? Infinity);
 }

@@ -1,5 +1,7 @@
 import { once } from 'node:events';
-import { mkdir, open } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, open, link, readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
   startProgram,
@@ -11,7 +13,8 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ProxySpawner } from '../client.ts';
 import { proxyFiles, type ProxyFiles } from './files.ts';
 import { killProxy } from './kill.ts';
-import { pinSocket, unpinSockets } from './socket-pins.ts';
+
+const pinPattern = /^replaced\.(\d+)$/;
 
 /**
  * Node flags of the proxy process. Proxied data lives outside the V8 heap, so small heap sizes keep
@@ -92,4 +95,23 @@ export class ProxyProcess implements ProxySpawner {
 function entryPath(): string {
   const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
   return fileURLToPath(new URL(`./main.${extension}`, import.meta.url));
+}
+
+/**
+ * Links the control socket of the process `pid`. A failure is ignored: a successor that loses its socket exits and is started again.
+ *
+ * A proxy process of protocol version 1 removes the control socket when it exits, if that file has the inode number of the socket it once
+ * created. File systems reuse inode numbers at once, so it could remove its successor's socket. A hard link keeps the old number taken.
+ */
+async function pinSocket(files: ProxyFiles, pid: number): Promise<void> {
+  await link(files.socket, join(files.directory, `replaced.${String(pid)}`)).catch(() => undefined);
+}
+
+/** Removes the links of processes that have exited. A failure is ignored: a link takes no space. */
+async function unpinSockets({ directory }: ProxyFiles): Promise<void> {
+  for (const name of await readdir(directory).catch(() => [])) {
+    const pid = pinPattern.exec(name)?.[1];
+    if (pid === undefined || existsSync(`/proc/${pid}`)) continue;
+    await rm(join(directory, name)).catch(() => undefined);
+  }
 }

@@ -5,11 +5,15 @@ import {
   defaultHost,
   readContexts,
   updateContexts,
+  hostsOf,
+  meansCluster,
+  withHosts,
 } from '../../../platform/contexts.ts';
-import { forgetKnown } from '../../../platform/known-managers.ts';
+import { forgetKnown, readKnown, saveKnown } from '../../../platform/known-managers.ts';
+import { learnManagers, ManagerDirectory } from '../../../platform/manager-directory.ts';
+import { printable } from '../../../render/text.ts';
 import { CliError } from '../../context.ts';
-import type { ClusterSettings } from '../ports.ts';
-import { bindContext, refreshContext } from './refresh-context.ts';
+import type { ClusterSettings, ClusterRecord } from '../ports.ts';
 
 interface OpenSettings extends ClusterSettings, Disposable {
   /** Lets the contexts of the saved records learn their managers. */
@@ -61,4 +65,37 @@ export function openSettings(notify: (text: string) => void): OpenSettings {
     },
     [Symbol.dispose]: () => clients.dispose(),
   };
+}
+
+/** Makes a context mean the cluster that `cluster up` has built at its address. Until it has learnt the managers, it relies on the record. */
+async function bindContext(clusterId: string, record: ClusterRecord): Promise<void> {
+  const endpoint = readContexts().endpoints.get(record.context);
+  if (endpoint === undefined || readKnown(endpoint)?.clusterId === clusterId) return;
+  if ([...record.destinations.values()].some((one) => `ssh://${one}` === endpoint.host))
+    await forgetKnown(endpoint);
+}
+
+/**
+ * Learns the managers after the nodes have changed. A context whose own address was removed moves to another manager.
+ * @returns a line for the user, or an empty text
+ */
+async function refreshContext(
+  name: string,
+  removed: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<string> {
+  const endpoint = readContexts().endpoints.get(name);
+  if (endpoint === undefined || !meansCluster(endpoint)) return '';
+  const directory = new ManagerDirectory(endpoint);
+  await learnManagers(directory, signal);
+  const { preferred } = directory.known;
+  if (!removed.has(endpoint.host) || preferred === '') return '';
+  const moved = withHosts(endpoint, [preferred, ...hostsOf(endpoint).slice(1)].join(','));
+  await saveKnown(moved, { ...directory.known, preferred: '' });
+  await updateContexts(({ current, endpoints }) => ({
+    current,
+    endpoints: new Map(endpoints).set(name, moved),
+  }));
+  await forgetKnown(endpoint);
+  return `${printable(`The address of the context "${name}" is now ${preferred}.`)}\n`;
 }

@@ -1,11 +1,12 @@
 import { connect, ErrorCode, headers, NatsError, type MsgHdrs, type NatsConnection } from 'nats';
 
+import { once } from 'node:events';
+import { createConnection } from 'node:net';
 import type { Clock } from '../../../../common/ports/clock.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
 import { awaitWithin, withDeadline } from '../../../../common/run/deadline.ts';
 import type { Credentials } from './credentials.ts';
-import { awaitGreeting } from './greeting.ts';
 import type { NatsServer } from './settings.ts';
 
 /** How long a NATS server may take to answer. */
@@ -154,4 +155,25 @@ function failure(address: string, cause: unknown): ShoalError {
   const text = cause instanceof Error ? cause.message.trim() : String(cause);
   const reason = reasons.get(codeOf(cause)) ?? (text || String(codeOf(cause)));
   return new ShoalError('unavailable', `${address}: ${reason}`, { cause });
+}
+
+/**
+ * Checks that a NATS server answers, on a connection of its own.
+ *
+ * The `nats` package cannot cancel a connection attempt and never closes a socket whose peer stays
+ * silent. Each attempt at a hung server would leak a socket and keep the daemon from exiting.
+ */
+async function awaitGreeting(server: NatsServer, signal: AbortSignal): Promise<void> {
+  const socket = createConnection(server.port, server.host);
+  socket.on('end', () => socket.destroy(new Error('the server closed the connection')));
+  try {
+    const [data] = (await once(socket, 'data', { signal })) as [Buffer];
+    if (!'INFO'.startsWith(data.toString('latin1', 0, 4)))
+      throw new ShoalError('unavailable', 'this is not the client port of a NATS server');
+  } catch (error) {
+    signal.throwIfAborted();
+    throw error;
+  } finally {
+    socket.destroy();
+  }
 }

@@ -1,23 +1,35 @@
 // The condition of a service outside a release, as the API and the reports show it.
 import { blamedTaskIn } from '../../../../common/pure/cluster/older-texts.ts';
+import { serverOfImage } from '../../../../common/pure/volumes/databases.ts';
 import type { ServiceCondition } from '../../../../proto/http/conditions.ts';
 import { hasBackedOff, isInCrashLoop } from '../../../orchestrator/restart/backoff.ts';
 import { Freshness } from '../../../orchestrator/slot/freshness.ts';
 import { isWanted } from '../../../orchestrator/slot/slot.ts';
 import { newsCode } from '../../../orchestrator/update/update-status.ts';
+import { runtimeDependencies } from '../../rules/compose-dependencies.ts';
 import { isDeployed } from '../../rules/deployed.ts';
 import { isStoppedForReboot } from '../../../specs/tasks/exits.ts';
-import { isKnownToWork, keepsExiting } from '../../../specs/tasks/serving.ts';
+import {
+  isKnownToWork,
+  keepsExiting,
+  hasHealthCheck,
+  mustStayUp,
+} from '../../../specs/tasks/serving.ts';
 import { taskCode } from '../../../specs/tasks/task-code.ts';
 import { isJobSpec } from '../../../store/job.ts';
 import { replicasOf } from '../../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../../store/rows.ts';
 import { isUp } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';
+import { servicesOfStack, stackOf } from '../../rules/stack.ts';
 import { conditionOf, failed, ready, type Condition } from './condition.ts';
-import { isEndedServer } from './ended-server.ts';
 import { isOfStopped } from '../../rules/stopped.ts';
 import { isParked } from '../../../lifecycle/course.ts';
+
+/** Setup scripts may have a health check, a dependant or a database's image too, so those show a server only after a run of this length. */
+const serverRunMs = 300_000;
+/** No command, only options, or a server's program. */
+const plainStart = /^(?:$|-|\S*(?:postgres|mysqld|mariadbd|mongod|influxd|etcd|\w-server)(?:\s|$))/;
 
 export function serviceCondition(
   view: StoreView,
@@ -80,4 +92,24 @@ function currentCondition(view: StoreView, service: ServiceRow, nowMs: number): 
 
 function countSlots(tasks: readonly TaskRow[]): number {
   return new Set(tasks.map(({ slot, nodeId }) => slot || nodeId)).size;
+}
+
+/** Tells a server from a one-shot service, once its tasks have exited with 0. */
+function isEndedServer(view: StoreView, { id, current: { spec } }: ServiceRow): boolean {
+  const { image = '', command = [], args = [] } = spec.task?.container ?? {};
+  const words = [...command, ...args];
+  const isDatabase = serverOfImage(image, words) !== undefined;
+  if (mustStayUp(spec) || (isDatabase && plainStart.test(words.join(' ')))) return true;
+  const last = view
+    .tasksOfService(id)
+    .toSorted((left, right) => left.createdAtMs - right.createdAtMs)
+    .at(-1);
+  const runMs = last?.runningSinceMs ? last.appliedAtMs - last.runningSinceMs : 0;
+  if (runMs < serverRunMs) return false;
+  if (isDatabase || hasHealthCheck(spec)) return true;
+  return servicesOfStack(view, stackOf(spec))
+    .flatMap(({ current }) => runtimeDependencies(view, current.spec))
+    .some(
+      ({ name, condition }) => name === spec.name && ['healthy', 'started'].includes(condition),
+    );
 }

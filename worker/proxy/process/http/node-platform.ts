@@ -1,4 +1,5 @@
-import type { Address, ByteStream } from '../../../../common/ports/net.ts';
+import { Duplex } from 'node:stream';
+import type { Address, ByteStream, Connecting } from '../../../../common/ports/net.ts';
 import type { Log } from '../../../../common/ports/log.ts';
 import type { ProxyBackend } from '../../../../proto/gen/node.ts';
 import type { Peer } from '../../../dataplane/http/forwarded.ts';
@@ -6,15 +7,14 @@ import type { Passwords } from '../../http/basic-auth.ts';
 import type { Compressors } from '../../http/compressed-response.ts';
 import type { Latin1 } from '../../http/latin1.ts';
 import type { ConnectionHost, HttpPlatform } from '../../http/platform.ts';
-import type { BackendPool } from '../../http/sides.ts';
+import type { BackendPool, Attempt, PoolOutcome } from '../../http/sides.ts';
 import type { Sweeper } from '../../http/sweeper.ts';
 import type { BoundSocket } from '../../port-listener.ts';
 import { AccessLogFile } from './access-log-file.ts';
-import { H2cPool } from './h2c-pool.ts';
+import { H2cConnection } from './h2c-connection.ts';
 import { HeldUploads } from './held-uploads.ts';
 import { Http2ClientConnection } from './http2-client-connection.ts';
 import { latin1 } from './latin1.ts';
-import { duplexOf } from './stream-duplex.ts';
 import { ThreadPasswords } from './thread-passwords.ts';
 import { listenTls } from './tls-listener.ts';
 import { ZlibCompressors } from './zlib-compressors.ts';
@@ -54,4 +54,77 @@ export class NodeHttpPlatform implements HttpPlatform, Disposable {
   [Symbol.dispose](): void {
     this.#accessLog.flush();
   }
+}
+
+/** The HTTP/2 connections to one task. Requests share a connection, and another is opened when all are at their limit of streams. */
+class H2cPool implements BackendPool {
+  readonly #target: ProxyBackend;
+  readonly #sweeper: Sweeper;
+  readonly #connections = new Set<H2cConnection>();
+
+  constructor(target: ProxyBackend, sweeper: Sweeper) {
+    this.#target = target;
+    this.#sweeper = sweeper;
+  }
+
+  take(): Attempt | undefined {
+    return this.#withRoom(true)?.newAttempt();
+  }
+
+  connect(outcome: PoolOutcome): Connecting {
+    return (this.#withRoom(false) ?? this.#open()).whenConnected(outcome);
+  }
+
+  close(): void {
+    for (const connection of this.#connections) connection.drain();
+  }
+
+  #withRoom(isConnected: boolean): H2cConnection | undefined {
+    return this.#connections.values().find((one) => one.isConnected === isConnected && one.hasRoom);
+  }
+
+  #open(): H2cConnection {
+    const connection = new H2cConnection(this.#target, () => {
+      this.#connections.delete(connection);
+      this.#sweeper.delete(connection);
+    });
+    this.#connections.add(connection);
+    this.#sweeper.add(connection);
+    return connection;
+  }
+}
+
+/** Wraps a stream that has not been started, for `node:http2`. HTTP/2 has no half-close, so the end of the input closes the duplex. */
+function duplexOf(stream: ByteStream): Duplex {
+  let onDrained: (() => void) | undefined;
+  const duplex = new Duplex({
+    read: () => {
+      stream.resume();
+    },
+    writev: (chunks, done) => {
+      if (stream.write(Buffer.concat(chunks.map(({ chunk }) => chunk as Buffer)))) done();
+      else onDrained = done;
+    },
+    final: (done) => {
+      stream.end();
+      done();
+    },
+    destroy: (error, done) => {
+      stream.destroy();
+      done(error);
+    },
+  });
+  stream.start({
+    data: (chunk) => {
+      if (!duplex.push(chunk)) stream.pause();
+    },
+    end: () => duplex.destroy(),
+    drained: () => {
+      const done = onDrained;
+      onDrained = undefined;
+      done?.();
+    },
+    closed: () => duplex.destroy(),
+  });
+  return duplex;
 }
