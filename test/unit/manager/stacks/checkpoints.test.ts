@@ -16,6 +16,7 @@ import {
 import {
   CheckpointState,
   newCheckpointCopy,
+  newDataHold,
   newVolumeCopy,
   newVolumeInventory,
   newVolumeOperation,
@@ -158,6 +159,13 @@ test('the checkpoints of one-offs change no service, and are no versions of the 
   expect(await rig.kept()).toEqual([9, 8, 3]);
   expect((await rig.plan(app(2), mode('required'))).Unchanged).toBe(true);
   expect((await rig.rollBack()).RollbackTo).toBe(1);
+});
+
+test("a one-off's checkpoint is refused after a failed data rollback, whose hold it would lift", async () => {
+  const rig = await deployed();
+  const hold = newDataHold({ mixedVolumes: ['shop_data'] });
+  rig.fixture.change({ ops: [putReleases(rig.view.row(Table.stacks, 'shop'), { hold })] });
+  await expect(beforeRun(rig)).rejects.toThrow('cannot take a checkpoint: shop stays stopped');
 });
 
 test("a one-off's checkpoint neither hides a failed release nor counts as one", async () => {
