@@ -104,7 +104,7 @@ import { ArchiveControl } from './volumes/archives/archive-control.ts';
 import { BackupControl } from './backups/volumes/backup-control.ts';
 import { CheckControl } from './backups/repository/check-control.ts';
 import { VolumeControl } from './volumes/api/volume-control.ts';
-import { VolumeMoveControl } from './volumes/moves/volume-move-control.ts';
+import { VolumeMoveControl } from './volumes/moves/move-control.ts';
 import { runJobChange, stopJobChange } from './controlapi/services/job.ts';
 import { promoteChange } from './controlapi/services/rollout.ts';
 import { ImageControl } from './images/pushed/image-control.ts';

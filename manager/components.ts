@@ -12,7 +12,7 @@ import { logBrokerHandlers } from '../proto/rpc/logs.ts';
 import { trafficHandlers } from '../proto/rpc/traffic.ts';
 import { restoreContents } from './backups/cluster-restore/contents.ts';
 import { RestoreDriver } from './backups/cluster-restore/restore-driver.ts';
-import { takeBackup } from './backups/cluster/take.ts';
+import { takeBackup } from './backups/cluster/take-backup.ts';
 import { JoinService } from './ca/join-service.ts';
 import { UnlockKeySync } from './ca/unlock-key.ts';
 import { CallBroker } from './agents/calls/call-broker.ts';
@@ -73,7 +73,7 @@ import { probeCalls } from './stacks/release/probe-calls.ts';
 import { CheckpointKeeper } from './stacks/checkpoints/checkpoint-keeper.ts';
 import { ImagePinner } from './images/pins/pin-job.ts';
 import { SpareKeeper } from './images/placement/spare-job.ts';
-import type { NodeChannels } from './stacks/activities.ts';
+import type { NodeChannels } from './stacks/release-activities.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 import type { Disk, DiskEntry } from '../ports/disk.ts';
 import { unfinished, type ImageArchives } from '../ports/image-archives.ts';
-import { sumOf, type Amount } from '../pure/text/amount.ts';
+import { sumOf, type Amount } from '../pure/host/disk-amount.ts';
 import { ShoalError } from '../pure/errors.ts';
 import { blockBytes, padded, readerOf, tarHeader } from '../run/image-archive/tar.ts';
 import type { TarEntry, TarReader } from '../run/image-archive/tar.ts';

@@ -1,5 +1,5 @@
 // How work asks the owner of the node's disks for room, and how that owner frees it.
-import type { Amount } from '../pure/text/amount.ts';
+import type { Amount } from '../pure/host/disk-amount.ts';
 
 /** A file system as `df` counts it: blocks that are reserved for root are neither used nor free. */
 export interface DiskReading {

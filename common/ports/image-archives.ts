@@ -1,4 +1,4 @@
-import type { Amount } from '../pure/text/amount.ts';
+import type { Amount } from '../pure/host/disk-amount.ts';
 import type { LayerBlob, LayerFiles } from './layer-files.ts';
 
 /** In place of a layer, it keeps what broken transfers have left of any. */

@@ -24,7 +24,7 @@ import {
   allReleases,
 } from './rules/stack.ts';
 import { withTried } from '../images/updates/rules/checks.ts';
-import { verdictDraft } from './release/rules/verdict.ts';
+import { stateChangeDraft } from './release/rules/state-change.ts';
 import { listStacks, releaseStatus, stackDetails } from './release/rules/views.ts';
 import type { StoreView } from '../store/view.ts';
 import { releaseStatusFor, stackFor, withMasked } from '../access/stack-tokens/scoped-releases.ts';
@@ -55,7 +55,7 @@ import {
 } from './release/staging.ts';
 import { keepChange, renewChange } from './previews/plan-preview.ts';
 import { withdrawFailures } from './release/withdraw.ts';
-import { storeCommand } from './commands/command.ts';
+import { storeCommand } from './commands/store-command.ts';
 import { commandStatus } from './commands/rules/commands.ts';
 import type { CommandRequest, CommandStart } from '../../proto/http/stack-commands.ts';
 import { releaseKind } from '../operations/turns.ts';
@@ -71,7 +71,7 @@ import { expectCheckpoint } from './checkpoints/expect-checkpoint.ts';
 import { lastCommitted } from './rollback/rules/data-rollback.ts';
 import { deletionDraft } from './checkpoints/rules/retention.ts';
 import { freshView } from '../controlapi/fresh-view.ts';
-import { releaseActivities } from './activities.ts';
+import { releaseActivities } from './release-activities.ts';
 import { withPresentGuards } from './rollback/rollback-guards.ts';
 import { renewalChange } from './plan/renewal.ts';
 import { withVersionQuestions } from './plan/versions.ts';
@@ -428,7 +428,10 @@ export class StackControl implements StackApi {
         ? release
         : afterFailure(now, release, fault, this.#planner.nowMs());
       const refused = release.isScheduled ? partsOf(now, release) : [];
-      return { ...withTried(now, stack, refused, verdictDraft(stack, stopped)), result: undefined };
+      return {
+        ...withTried(now, stack, refused, stateChangeDraft(stack, stopped)),
+        result: undefined,
+      };
     });
     return { Plan, Release: active.number };
   }

@@ -13,7 +13,7 @@ import {
   type RestoreSetting,
 } from '../../manager/backups/cluster-restore/restore-plan.ts';
 import type { RestoreOrder } from '../../manager/backups/cluster-restore/restore-record.ts';
-import type { BackupState } from '../../manager/backups/cluster-restore/restore.ts';
+import type { BackupState } from '../../manager/backups/cluster-restore/takeover.ts';
 import {
   chooseState,
   surveyLocation,

@@ -16,8 +16,8 @@ import {
   takeOver,
   type BackupState,
   type Restorer,
-} from '../../manager/backups/cluster-restore/restore.ts';
-import { encodeSnapshot } from '../../manager/backups/cluster/take.ts';
+} from '../../manager/backups/cluster-restore/takeover.ts';
+import { encodeSnapshot } from '../../manager/backups/cluster/take-backup.ts';
 import { createAuthority, issueNode } from '../../manager/ca/authority.ts';
 import { trustOf } from '../../manager/ca/issuing.ts';
 import { toPem } from '../../manager/ca/pem.ts';

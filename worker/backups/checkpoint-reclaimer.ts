@@ -1,7 +1,7 @@
 import type { CleanUp, DiskRoom, Reclaimer, TargetDisk } from '../../common/ports/disk-room.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
-import { excessOf, nothing, type Amount } from '../../common/pure/text/amount.ts';
+import { excessOf, nothing, type Amount } from '../../common/pure/host/disk-amount.ts';
 import { newCheckpointCopy, type CheckpointCopy } from '../../proto/gen/objects.ts';
 import { volumeHomesClient } from '../../proto/rpc/volumes.ts';
 import type { KeptCopy, ShadowCopies } from './shadow-port.ts';

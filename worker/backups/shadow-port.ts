@@ -1,5 +1,5 @@
 // A shadow copy is a local copy of a volume at one point in time. restic reads it while the service runs again.
-import type { Amount } from '../../common/pure/text/amount.ts';
+import type { Amount } from '../../common/pure/host/disk-amount.ts';
 import type { CheckpointCopy } from '../../proto/gen/objects.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
 import type { Wrote } from '../volumes/local-copies.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { DiskReading } from '../../common/ports/disk-room.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
-import { excessOf, type Amount } from '../../common/pure/text/amount.ts';
+import { excessOf, type Amount } from '../../common/pure/host/disk-amount.ts';
 import type { BuildRoom } from '../../proto/ports/build-api.ts';
 import type { BuildCache } from './build-cache.ts';
 import type { DiskOwner } from './disk-owner.ts';

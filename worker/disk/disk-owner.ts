@@ -14,7 +14,7 @@ import {
   type Work,
 } from '../../common/ports/disk-room.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { excessOf, nothing, sumOf, type Amount } from '../../common/pure/text/amount.ts';
+import { excessOf, nothing, sumOf, type Amount } from '../../common/pure/host/disk-amount.ts';
 import { humanBytes } from '../../common/pure/text/byte-size.ts';
 import { diskThresholdOf } from '../../common/pure/host/disk-threshold.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';

@@ -6,7 +6,7 @@ import {
   type WalkDirectory,
 } from '../../common/ports/disk-room.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
-import { excessOf, nothing, sumOf, type Amount } from '../../common/pure/text/amount.ts';
+import { excessOf, nothing, sumOf, type Amount } from '../../common/pure/host/disk-amount.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { orUndefined } from '../../common/run/failures.ts';
 import { CopyState, type PairReport, type VolumeCopy } from '../../proto/gen/objects.ts';

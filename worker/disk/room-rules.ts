@@ -1,6 +1,6 @@
 // How full each kind of work may make a disk, and what may be deleted for it.
 import type { DiskReading, GarbageKind, Work } from '../../common/ports/disk-room.ts';
-import { excessOf, type Amount } from '../../common/pure/text/amount.ts';
+import { excessOf, type Amount } from '../../common/pure/host/disk-amount.ts';
 import { defaultDiskThreshold, diskMarginPercent } from '../../common/pure/host/disk-threshold.ts';
 
 /** What the services keep at any threshold: this share of the bytes and the inodes, but no more bytes than this. */

@@ -5,7 +5,7 @@ import {
   type GarbageKind,
 } from '../../common/ports/disk-room.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { excessOf, nothing, type Amount } from '../../common/pure/text/amount.ts';
+import { excessOf, nothing, type Amount } from '../../common/pure/host/disk-amount.ts';
 import { diskMarginPercent } from '../../common/pure/host/disk-threshold.ts';
 import { errorOf } from '../../common/run/failures.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';

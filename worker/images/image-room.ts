@@ -1,7 +1,7 @@
 // Claims disk space for a pull or a load, whose size shows only while it runs.
 import type { DiskRoom } from '../../common/ports/disk-room.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
-import type { Amount } from '../../common/pure/text/amount.ts';
+import type { Amount } from '../../common/pure/host/disk-amount.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 
 /** The engine does not say whether it lacked bytes or inodes. This rate compares the two. */

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { CleanUp, Reclaimer, TargetDisk } from '../../common/ports/disk-room.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { nothing, sumOf, type Amount } from '../../common/pure/text/amount.ts';
+import { nothing, sumOf, type Amount } from '../../common/pure/host/disk-amount.ts';
 import { humanBytes } from '../../common/pure/text/byte-size.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { errorOf, unlessCode } from '../../common/run/failures.ts';

@@ -3,7 +3,7 @@ import type { Compression } from '../../common/ports/compression.ts';
 import type { DiskRoom } from '../../common/ports/disk-room.ts';
 import type { ContainerDetails, EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { excessOf } from '../../common/pure/text/amount.ts';
+import { excessOf } from '../../common/pure/host/disk-amount.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { taskLabels } from '../../common/pure/docker/task-labels.ts';

@@ -1,4 +1,4 @@
-import { excessOf, type Amount } from '../../pure/text/amount.ts';
+import { excessOf, type Amount } from '../../pure/host/disk-amount.ts';
 import { blockBytes } from './tar.ts';
 
 /** What a file takes on disk beyond its size in an archive. */

@@ -12,7 +12,7 @@ import { Impairment, NodeState } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { deadlines } from '../../deadlines.ts';
 import { Suspects } from '../liveness/suspects.ts';
-import type { Rule } from '../liveness/verdict.ts';
+import type { Rule } from '../liveness/judge-nodes.ts';
 import type { LivenessPort, NodeTraits } from '../observed/port.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { isBelowFloor } from '../../store/levels.ts';

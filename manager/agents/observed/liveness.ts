@@ -1,7 +1,7 @@
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { ProbeReport } from '../../../proto/gen/dispatcher.ts';
-import { graceEndMs, judgeNodes, type NodeEvidence } from '../liveness/verdict.ts';
+import { graceEndMs, judgeNodes, type NodeEvidence } from '../liveness/judge-nodes.ts';
 import type { ExpiredNode, Heartbeat, LivenessPort, NodeTraits } from './port.ts';
 
 /** Two relays of one heartbeat yield times that differ by less than this, in milliseconds. */

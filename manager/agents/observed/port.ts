@@ -1,6 +1,6 @@
 import type { NodeId } from '../../../common/pure/ids.ts';
 import type { ProbeReport } from '../../../proto/gen/dispatcher.ts';
-import type { NodeEvidence, NodeVerdict } from '../liveness/verdict.ts';
+import type { NodeEvidence, NodeVerdict } from '../liveness/judge-nodes.ts';
 
 /** A heartbeat or a new session of a node, on this manager or on a peer. */
 export interface Heartbeat extends Pick<NodeEvidence, 'periodMs' | 'canBeAsked' | 'isLeaving'> {

@@ -19,7 +19,7 @@ import { putRestore, clusterRestore } from '../../store/cluster-restore.ts';
 import { createOp, deleteOp, giveBack, homeOf, putOp, take } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { applyChanges, type BackupState, type Change, type Restorer } from './restore.ts';
+import { applyChanges, type BackupState, type Change, type Restorer } from './takeover.ts';
 
 /** The cluster id, the root CA and the join tokens of a rehearsal. */
 interface NewIdentity extends Pick<

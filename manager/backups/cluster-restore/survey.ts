@@ -22,7 +22,7 @@ import type { StoreView } from '../../store/view.ts';
 import { clusterRepository, volumeRepository } from '../repository/repositories.ts';
 import { snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { surveyContents, type ContentLocation, type StoredContent } from './contents.ts';
-import { loadBackupState, type BackupState } from './restore.ts';
+import { loadBackupState, type BackupState } from './takeover.ts';
 
 /** Repositories of volumes that are listed at the same time. */
 const maxListings = 4;

@@ -18,7 +18,7 @@ import { checkStackName } from '../../stacks/rules/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { pushedVersion, versionsFor } from '../../controlapi/services/image.ts';
 import { buildPlatform } from './build-platform.ts';
-import { pushedFor } from './pushed-for.ts';
+import { pushedFor } from './push-rights.ts';
 import { holdersOf, pushChange } from './pushed-image.ts';
 
 /** Time for a node to confirm its copy. */

@@ -62,7 +62,7 @@ import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/sub
 import { isImageReference } from '../../controlapi/validate/image-reference.ts';
 import { BuildControl } from './build-control.ts';
 import { listImages } from './image-list.ts';
-import { layerRights, pushedFor } from './pushed-for.ts';
+import { layerRights, pushedFor } from './push-rights.ts';
 import { deadlines } from '../../deadlines.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
 import { nodeIs } from '../../store/node-status.ts';

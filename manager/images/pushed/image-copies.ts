@@ -12,7 +12,7 @@ import type { PushProgress } from '../../../proto/http/images.ts';
 import { normaliseArchitecture } from '../../specs/nodes/architecture.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { EarlierImage } from './earlier-image.ts';
-import type { LayerRights } from './pushed-for.ts';
+import type { LayerRights } from './push-rights.ts';
 import { holderOf } from './pushed-image.ts';
 import { runStep, type StepParts } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';

@@ -6,7 +6,7 @@ import type { Change } from '../../proposer/submit.ts';
 import { endRelease } from '../../stacks/release/rules/end-release.ts';
 import { afterFailure, faultWith } from '../../stacks/release/rules/progress.ts';
 import { partsOf, readStep } from '../../stacks/rules/stack.ts';
-import { verdictDraft } from '../../stacks/release/rules/verdict.ts';
+import { stateChangeDraft } from '../../stacks/release/rules/state-change.ts';
 import type { StoreView } from '../../store/view.ts';
 import { stalePlan } from '../../stacks/release/staging.ts';
 
@@ -21,7 +21,7 @@ export function yieldChange(view: StoreView, name: string, nowMs: number): Chang
   if (!stack || !release) throw stalePlan(name);
   const fault = faultWith('', unchangedBecause('it gave way to a deploy'));
   const failed = afterFailure(view, release, fault, nowMs);
-  const draft = verdictDraft(
+  const draft = stateChangeDraft(
     stack,
     endRelease(view, failed, ReleaseState.releaseRolledBack, nowMs),
   );

@@ -8,7 +8,7 @@ import {
 import type { ReleaseVerdict, VolumeFailover } from '../../../proto/http/notifiers.ts';
 import type { ImageNotice, TagNotice } from '../../../proto/http/updates.ts';
 import { undoAdvice, imageNotice, tagNotice } from '../../images/updates/rules/views.ts';
-import { releaseSentence } from '../../stacks/release/rules/verdict.ts';
+import { releaseSentence } from '../../stacks/release/rules/state-change.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName } from '../../volumes/rules/copies.ts';
 

@@ -7,7 +7,7 @@ import {
   servicesOfStack,
   keptCheckpoints,
 } from '../../stacks/rules/stack.ts';
-import { releaseSentence } from '../../stacks/release/rules/verdict.ts';
+import { releaseSentence } from '../../stacks/release/rules/state-change.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { idOf, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { outagesOf } from '../../stacks/release/rules/outage.ts';

@@ -35,13 +35,13 @@ import { repeatable, runStep } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { ProgressMarks } from '../../../common/pure/text/progress-text.ts';
 import { errorOf } from '../../../common/run/failures.ts';
-import { releaseActivities, type NodeChannels } from '../activities.ts';
+import { releaseActivities, type NodeChannels } from '../release-activities.ts';
 import type { StoreView } from '../../store/view.ts';
 import { begunOperation } from '../../volumes/rules/changes.ts';
 import { tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { extensionStepMs } from '../release/rules/extensions.ts';
 import { afterFailure, faultWith } from '../release/rules/progress.ts';
-import { verdictDraft } from '../release/rules/verdict.ts';
+import { stateChangeDraft } from '../release/rules/state-change.ts';
 
 /** A release that has no image to fetch begins its checkpoint sooner. */
 const prepareAfterMs = 2500;
@@ -245,7 +245,7 @@ export class CheckpointKeeper {
       if (!error) return checkpointDraft(stack, { ...release, returns }, {});
       const cause = `${volumes[0]?.name} cannot be copied before its one-way step: ${error.message}. ${withoutCheckpointAdvice}`;
       const failed = afterFailure(now, release, faultWith('', cause), this.#writer.nowMs);
-      return verdictDraft(stack, failed);
+      return stateChangeDraft(stack, failed);
     }, signal);
   }
 

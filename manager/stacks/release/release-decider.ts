@@ -36,7 +36,7 @@ import {
   serviceOfPart,
   stackOf,
 } from '../rules/stack.ts';
-import { verdictDraft } from './rules/verdict.ts';
+import { stateChangeDraft } from './rules/state-change.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import {
   noDecision,
@@ -393,7 +393,7 @@ function conclude(
     const row = part.spec.action === PartAction.partRemove ? serviceOfPart(view, part) : undefined;
     return row?.id === part.spec.serviceId ? { part, ...removeServiceChange(view, row.id) } : [];
   });
-  const verdict = verdictDraft(
+  const verdict = stateChangeDraft(
     stack,
     ended,
     pruned.map(({ part }) => part.spec.name),

@@ -26,7 +26,7 @@ import {
 } from './rules/progress.ts';
 import { withFinalTally } from './rules/release-traffic.ts';
 import { withTried } from '../../images/updates/rules/checks.ts';
-import { verdictDraft } from './rules/verdict.ts';
+import { stateChangeDraft } from './rules/state-change.ts';
 import type { Scope } from './steps.ts';
 
 /** The next change set, or the cluster time at which to look again. */
@@ -63,7 +63,7 @@ export function failing(
   all?: readonly PartProgress[],
 ): Draft {
   const failed = afterFailure(view, release, fault, nowMs);
-  const verdict = verdictDraft(stack, all ? withFinalTally(failed, all) : failed);
+  const verdict = stateChangeDraft(stack, all ? withFinalTally(failed, all) : failed);
   return withTried(view, stack, refuses, verdict);
 }
 

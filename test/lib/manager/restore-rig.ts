@@ -5,9 +5,9 @@ import { operationErrorCode } from '../../../common/pure/cluster/older-texts.ts'
 import { RestoreDriver } from '../../../manager/backups/cluster-restore/restore-driver.ts';
 import { describeRestore } from '../../../manager/backups/cluster-restore/restore-plan.ts';
 import { beginRestore } from '../../../manager/backups/cluster-restore/restore-record.ts';
-import { takeOver } from '../../../manager/backups/cluster-restore/restore.ts';
+import { takeOver } from '../../../manager/backups/cluster-restore/takeover.ts';
 import { chooseState, surveyLocation } from '../../../manager/backups/cluster-restore/survey.ts';
-import { takeBackup } from '../../../manager/backups/cluster/take.ts';
+import { takeBackup } from '../../../manager/backups/cluster/take-backup.ts';
 import { seriesOf } from '../../../manager/store/tables/volumes.ts';
 import {
   activeOperation,

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 
 import { runAddressAdd } from '../../../cli/commands/address/addresses.ts';
-import { takeOver } from '../../../manager/backups/cluster-restore/restore.ts';
+import { takeOver } from '../../../manager/backups/cluster-restore/takeover.ts';
 import { AddressControl } from '../../../manager/controlapi/cluster/address-control.ts';
 import { addressFindings } from '../../../manager/reports/problems/addresses.ts';
 import { floatingGroups, isSameMember } from '../../../manager/specs/nodes/floating.ts';

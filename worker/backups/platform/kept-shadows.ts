@@ -1,6 +1,6 @@
 import { mkdir, readdir, readlink, rm, stat, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Amount } from '../../../common/pure/text/amount.ts';
+import type { Amount } from '../../../common/pure/host/disk-amount.ts';
 import { freedBy } from '../../volumes/platform/cache-reclaimer.ts';
 import { syncDirectory } from '../../../common/platform/host-files.ts';
 import { runProgram } from '../../../common/platform/programs.ts';

@@ -3,7 +3,7 @@ import { copyFile, mkdir, readFile, rm, stat, writeFile, open } from 'node:fs/pr
 import { basename, dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import type { DiskRoom } from '../../../common/ports/disk-room.ts';
-import { excessOf, nothing } from '../../../common/pure/text/amount.ts';
+import { excessOf, nothing } from '../../../common/pure/host/disk-amount.ts';
 import { hostFiles } from '../../../common/platform/host-files.ts';
 import { runProgram } from '../../../common/platform/programs.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';

@@ -4,7 +4,7 @@ import type { ImageStore, StoredImage } from '../../../common/ports/image-store.
 import type { Log } from '../../../common/ports/log.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { CleanUp, Reclaimer, TargetDisk } from '../../../common/ports/disk-room.ts';
-import { nothing, sumOf, type Amount } from '../../../common/pure/text/amount.ts';
+import { nothing, sumOf, type Amount } from '../../../common/pure/host/disk-amount.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import {
   keeperRepository,

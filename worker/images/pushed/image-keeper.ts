@@ -3,7 +3,7 @@ import type { EngineImages } from '../../../common/ports/engine-images.ts';
 import { unfinished, type ImageArchives } from '../../../common/ports/image-archives.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { CleanUp, DiskRoom, Reclaimer, TargetDisk } from '../../../common/ports/disk-room.ts';
-import { nothing, type Amount } from '../../../common/pure/text/amount.ts';
+import { nothing, type Amount } from '../../../common/pure/host/disk-amount.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';

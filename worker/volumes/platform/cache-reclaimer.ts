@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { startProgram } from '../../../common/platform/programs.ts';
 import type { Reclaimer } from '../../../common/ports/disk-room.ts';
-import type { Amount } from '../../../common/pure/text/amount.ts';
+import type { Amount } from '../../../common/pure/host/disk-amount.ts';
 import { explained } from './file-errors.ts';
 
 export interface Cached {

@@ -7,7 +7,7 @@ import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { newTaskReadiness, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { TrafficMeter } from '../../../../worker/dataplane/http/traffic-meter.ts';
-import { releaseSentence } from '../../../../manager/stacks/release/rules/verdict.ts';
+import { releaseSentence } from '../../../../manager/stacks/release/rules/state-change.ts';
 import { Table } from '../../../../proto/gen/objects.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 

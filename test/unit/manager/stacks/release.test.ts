@@ -1,5 +1,5 @@
 import { systemCalendar } from '../../../../common/platform/calendar.ts';
-import { takeBackup } from '../../../../manager/backups/cluster/take.ts';
+import { takeBackup } from '../../../../manager/backups/cluster/take-backup.ts';
 import { ReleaseDecider } from '../../../../manager/stacks/release/release-decider.ts';
 import { parseBackup } from '../../../../manager/store/backup.ts';
 import { PendingView } from '../../../../manager/store/pending-view.ts';

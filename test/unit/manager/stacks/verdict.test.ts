@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { unchangedBecause } from '../../../../common/pure/stacks/unchanged-cause.ts';
 import { faultWith } from '../../../../manager/stacks/release/rules/progress.ts';
-import { releaseSentence } from '../../../../manager/stacks/release/rules/verdict.ts';
+import { releaseSentence } from '../../../../manager/stacks/release/rules/state-change.ts';
 import { newRelease, ReleaseState } from '../../../../proto/gen/objects.ts';
 
 test.for([

@@ -4,7 +4,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { keepVolumesLabel } from '../../../../common/pure/labels/labels.ts';
 import { leavingVolumes } from '../../../../manager/volumes/api/leaving-volumes.ts';
 import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
-import { VolumeMoveControl } from '../../../../manager/volumes/moves/volume-move-control.ts';
+import { VolumeMoveControl } from '../../../../manager/volumes/moves/move-control.ts';
 import { takeoverObstacle } from '../../../../manager/standby/placement/takeover.ts';
 import { careForPairs } from '../../../../manager/standby/jobs/care-job.ts';
 import { SpareKeeper } from '../../../../manager/images/placement/spare-job.ts';

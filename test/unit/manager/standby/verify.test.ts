@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { StandbyControl } from '../../../../manager/standby/api/standby-control.ts';
-import { VolumeMoveControl } from '../../../../manager/volumes/moves/volume-move-control.ts';
+import { VolumeMoveControl } from '../../../../manager/volumes/moves/move-control.ts';
 import {
   nextKernelFindings,
   standbyFindings,

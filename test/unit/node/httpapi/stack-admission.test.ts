@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 
 import { nodeStatusOp } from '../../../../manager/agents/dispatcher/status-reports.ts';
 import { pushChange } from '../../../../manager/images/pushed/pushed-image.ts';
-import { layerRights, pushedFor } from '../../../../manager/images/pushed/pushed-for.ts';
+import { layerRights, pushedFor } from '../../../../manager/images/pushed/push-rights.ts';
 import {
   releaseStatusFor,
   stackFor,

@@ -8,8 +8,8 @@ import { separateFromOriginal } from '../../../../../manager/backups/cluster-res
 import {
   loadBackupState,
   takeOver,
-} from '../../../../../manager/backups/cluster-restore/restore.ts';
-import { encodeSnapshot } from '../../../../../manager/backups/cluster/take.ts';
+} from '../../../../../manager/backups/cluster-restore/takeover.ts';
+import { encodeSnapshot } from '../../../../../manager/backups/cluster/take-backup.ts';
 import { bootstrapSet } from '../../../../../manager/bootstrap/bootstrap.ts';
 import { isSamePeer } from '../../../../../manager/agents/dispatcher/topology.ts';
 import { EventPublisher } from '../../../../../manager/reports/events/publisher.ts';

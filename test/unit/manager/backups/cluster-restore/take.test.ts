@@ -1,7 +1,7 @@
 // Shows what a backup holds while the cluster keeps changing, with real managers on virtual time.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { loadBackupState } from '../../../../../manager/backups/cluster-restore/restore.ts';
+import { loadBackupState } from '../../../../../manager/backups/cluster-restore/takeover.ts';
 import { parseBackup } from '../../../../../manager/store/backup.ts';
 import { spec } from '../../../../lib/manager/control-rig.ts';
 import { ManagerGroup } from '../../../../lib/manager/manager-group.ts';

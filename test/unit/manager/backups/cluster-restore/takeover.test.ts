@@ -8,8 +8,8 @@ import { seededRandom } from '../../../../../common/pure/random.ts';
 import {
   loadBackupState,
   takeOver,
-} from '../../../../../manager/backups/cluster-restore/restore.ts';
-import { encodeSnapshot, takeBackup } from '../../../../../manager/backups/cluster/take.ts';
+} from '../../../../../manager/backups/cluster-restore/takeover.ts';
+import { encodeSnapshot, takeBackup } from '../../../../../manager/backups/cluster/take-backup.ts';
 import { bootstrapSet } from '../../../../../manager/bootstrap/bootstrap.ts';
 import { parseBackup } from '../../../../../manager/store/backup.ts';
 import { createOp, deleteOp } from '../../../../../manager/store/ops.ts';

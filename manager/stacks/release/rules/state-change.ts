@@ -23,7 +23,7 @@ export function releaseSentence(stack: string, release: Release): string {
 }
 
 /** The change set that stores a release's new state. */
-export function verdictDraft(
+export function stateChangeDraft(
   stack: StackRow,
   release: Release,
   pruned: readonly string[] = [],

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 
-import { judgeNodes } from '../../../../../manager/agents/liveness/verdict.ts';
+import { judgeNodes } from '../../../../../manager/agents/liveness/judge-nodes.ts';
 import { LivenessTable } from '../../../../../manager/agents/observed/liveness.ts';
 import { expectGolden } from '../../../../lib/golden.ts';
 
