@@ -64,3 +64,8 @@ export function deadTasksOf(node: NodeRow | undefined): readonly string[] {
 export function hasSameDeadTasks(before: NodeRow | undefined, after: NodeRow | undefined): boolean {
   return deadTasksOf(before).join() === deadTasksOf(after).join();
 }
+
+/** True when the node has a session and its engine responds, so its inventory is current. */
+export function isReporting(node: NodeRow | undefined): node is NodeRow {
+  return nodeIs(node, 'connected') && node?.status.description?.engineAvailable === true;
+}

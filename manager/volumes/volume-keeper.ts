@@ -30,7 +30,7 @@ import {
   operationVerb,
   volumesOfOperation,
 } from './rules/changes.ts';
-import { copyOn, homeName, homeNode, isReporting } from './rules/copies.ts';
+import { copyOn, homeName, homeNode } from './rules/copies.ts';
 import { isHostPath } from './rules/policy.ts';
 import { tasksMounting } from './rules/users.ts';
 import { runJobs, watchTables, type Subscribe } from '../leader/jobs.ts';
@@ -45,7 +45,7 @@ import { activeStandby } from '../standby/rules/pairs.ts';
 import { setPlainHome } from '../standby/rules/lost.ts';
 import { runStep } from '../leader/node-step.ts';
 import { missedFields, runsUndoneBy } from '../stacks/data/rules/missed-jobs.ts';
-import { nodeIs } from '../store/node-status.ts';
+import { nodeIs, isReporting } from '../store/node-status.ts';
 import { givesUpAtMs, turnChange } from './placement/turn.ts';
 
 /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */

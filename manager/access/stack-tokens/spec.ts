@@ -8,8 +8,8 @@ import { parseTreeReferences } from '../../../common/pure/stacks/tree-mounts.ts'
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { mayUseTree, ownsVolume } from '../../stacks/plan/rules/owners.ts';
 import { servicesOfStack } from '../../stacks/rules/stack.ts';
-import { isReporting } from '../../volumes/rules/copies.ts';
 import { nodesAsked, nodesWithImage, type Nodes } from '../../stacks/plan/local-images.ts';
+import { isReporting } from '../../store/node-status.ts';
 import { askNodes } from '../../volumes/api/survey.ts';
 import { addressRefusals } from './addresses.ts';
 import { foreignImage, imageRefusals, needsRegistry } from './images.ts';

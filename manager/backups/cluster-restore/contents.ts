@@ -2,7 +2,7 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot, ResticRepository } from '../../../proto/gen/backups.ts';
 import { fetchOn, platformOf, platformText } from '../../images/pushed/image-copies.ts';
-import { isReporting } from '../../volumes/rules/copies.ts';
+import { isReporting } from '../../store/node-status.ts';
 import {
   contentsInUse,
   holdersOfContent,

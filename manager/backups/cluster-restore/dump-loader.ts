@@ -9,6 +9,7 @@ import {
   type RestoredVolume,
 } from '../../../proto/gen/objects.ts';
 import { nodeNameOf } from '../../specs/nodes/names.ts';
+import { isReporting } from '../../store/node-status.ts';
 import { newerCopy, twinsOfLostHome } from '../../volumes/rules/adoption.ts';
 import {
   failureCode,
@@ -16,7 +17,6 @@ import {
   beginOperation,
   readVolume,
 } from '../../volumes/rules/changes.ts';
-import { isReporting } from '../../volumes/rules/copies.ts';
 import {
   awaitsLoad,
   dumpGap,

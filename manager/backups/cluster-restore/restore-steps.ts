@@ -12,9 +12,10 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { removeNodeChange } from '../../controlapi/nodes/node.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
+import { isReporting } from '../../store/node-status.ts';
 import { beginSeries } from '../rules/backups.ts';
 import { activeOperation, beginOperation, readVolume } from '../../volumes/rules/changes.ts';
-import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { attemptsMax, awaitsRestore, successorOf } from '../rules/unrestored.ts';
 import { slotsBoundTo, slotsUsing, volumeRow } from '../../volumes/rules/users.ts';

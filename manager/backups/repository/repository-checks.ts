@@ -15,6 +15,7 @@ import {
   type BackupSuccess,
   type CheckedRepository,
 } from '../../../proto/gen/objects.ts';
+import { isReporting } from '../../store/node-status.ts';
 import {
   afterCheck,
   checkedRepository,
@@ -25,7 +26,7 @@ import {
 } from '../rules/backup-checks.ts';
 import { successAtLocation } from '../rules/backup-coverage.ts';
 import { clusterTarget, storedBackups } from '../rules/backups.ts';
-import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';

@@ -3,12 +3,13 @@ import { asId } from '../../../common/pure/ids.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { RestoreStage, type RestoredVolume } from '../../../proto/gen/objects.ts';
 import { clusterRestore, isRestoring } from '../../store/cluster-restore.ts';
+import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { newerCopy, twinsOfLostHome } from '../../volumes/rules/adoption.ts';
 import { failureCode, activeOperation } from '../../volumes/rules/changes.ts';
-import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
 import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
 import { hasSurvivingImage } from '../../standby/rules/stray-hold.ts';
 

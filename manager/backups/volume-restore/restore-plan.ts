@@ -12,15 +12,9 @@ import {
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
 import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
+import { isReporting } from '../../store/node-status.ts';
 import { putOperation, setHome, beginOperation } from '../../volumes/rules/changes.ts';
-import {
-  copiesOf,
-  copyOn,
-  homeName,
-  homeNode,
-  isReporting,
-  standingOf,
-} from '../../volumes/rules/copies.ts';
+import { copiesOf, copyOn, homeName, homeNode, standingOf } from '../../volumes/rules/copies.ts';
 import { cleanPath, isHostPath } from '../../volumes/rules/policy.ts';
 import { slotsUsing, volumeGroup, volumeRow } from '../../volumes/rules/users.ts';
 import { createOp } from '../../store/ops.ts';

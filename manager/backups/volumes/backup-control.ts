@@ -21,11 +21,12 @@ import type {
   VolumeSnapshot,
   SnapshotFile,
 } from '../../../proto/http/volume-backups.ts';
+import { isReporting } from '../../store/node-status.ts';
 import { isSnapshotDamaged } from '../rules/backup-checks.ts';
 import { restoredBackup } from '../rules/backup-coverage.ts';
 import { backupRepository, retentionInForce, storedBackups } from '../rules/backups.ts';
 import { backupMethod, isExtraDump } from '../rules/backup-method.ts';
-import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
 import { whyReadOnly } from '../rules/location-owner.ts';
 import { cleanPath, describeVolume } from '../../volumes/rules/policy.ts';
 import { formatRetention } from '../rules/retention.ts';

@@ -8,13 +8,13 @@ import { newPulledImage, newPulledImageStatus, Table } from '../../../proto/gen/
 import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
+import { isReporting } from '../../store/node-status.ts';
 import type { SpareNeed } from './rules/spare-needs.ts';
 import { standbyNeeds, type StandbyNeed } from './rules/standby-needs.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { standbyGroups } from '../../standby/rules/pairs.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { putHome, readVolume } from '../../volumes/rules/changes.ts';
-import { isReporting } from '../../volumes/rules/copies.ts';
 import { fetchRequestOf } from '../rules/image-fetch.ts';
 import { createOp, deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';

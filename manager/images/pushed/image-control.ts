@@ -30,7 +30,6 @@ import {
 import { newImageVersion, Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import type { ListedImage, MissingLayers, PushProgress } from '../../../proto/http/images.ts';
 import { nodeImagesClient, type ImageDirectoryServer } from '../../../proto/rpc/images.ts';
-import { isReporting } from '../../volumes/rules/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
@@ -65,7 +64,7 @@ import { listImages } from './image-list.ts';
 import { layerRights, pushedFor } from './push-rights.ts';
 import { deadlines } from '../../deadlines.ts';
 import { repeatable, runStep } from '../../leader/node-step.ts';
-import { nodeIs } from '../../store/node-status.ts';
+import { nodeIs, isReporting } from '../../store/node-status.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { freshView } from '../../controlapi/fresh-view.ts';
 import { copyEarly } from './early-copies.ts';

@@ -9,11 +9,11 @@ import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import { activeRelease, keptReleases } from '../../stacks/rules/stack.ts';
+import { isReporting } from '../../store/node-status.ts';
 import { pinnedImage } from '../rules/image-pin.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isReporting } from '../../volumes/rules/copies.ts';
 import { platformOf } from './image-copies.ts';
 import { neededImages, serviceSpecs } from './needed-images.ts';
 

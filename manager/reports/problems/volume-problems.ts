@@ -11,7 +11,7 @@ import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { nodeName, nodeRef, nodeRefOf } from '../../specs/nodes/names.ts';
 import { adoptionOf } from '../../volumes/rules/adoption.ts';
 import { failureCode } from '../../volumes/rules/changes.ts';
-import { copiesOf, homeName, isReporting, standingOf } from '../../volumes/rules/copies.ts';
+import { copiesOf, homeName, standingOf } from '../../volumes/rules/copies.ts';
 import { gateOf, volumeHoldOf } from '../../volumes/rules/gate.ts';
 import {
   adoptionHold,
@@ -47,7 +47,7 @@ import type { StoreView } from '../../store/view.ts';
 import { backupProblems } from './backup-problems.ts';
 import { writerFindings } from './writers.ts';
 import { isOfStopped } from '../../stacks/rules/stopped.ts';
-import { isDown } from '../../store/node-status.ts';
+import { isDown, isReporting } from '../../store/node-status.ts';
 import { orMove } from '../../volumes/rules/remedies.ts';
 
 /** How long a failed move or restore that a person asked for stays a problem. */

@@ -2,7 +2,8 @@
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { nodeNameOf } from '../../specs/nodes/names.ts';
-import { copyOn, homeName, isReporting } from '../../volumes/rules/copies.ts';
+import { isReporting } from '../../store/node-status.ts';
+import { copyOn, homeName } from '../../volumes/rules/copies.ts';
 import { firstSlotOf, isBound, usesOfTask } from '../../volumes/rules/mounts.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { imageVolumesOfTask } from '../../volumes/rules/slots.ts';

@@ -1,7 +1,7 @@
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import { managersMin } from '../../standby/placement/pair-offer.ts';
-import { isReporting } from '../../volumes/rules/copies.ts';
+import { isReporting } from '../../store/node-status.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import { canManage } from '../../store/levels.ts';
 import { compareText } from '../../store/order.ts';

@@ -18,10 +18,10 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
+import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../backups/repository/node-jobs.ts';
 import { jobsByNode, takeCheckpoint } from './take-checkpoint.ts';
-import { isReporting } from '../../volumes/rules/copies.ts';
 import { copiesOn } from './rules/retention.ts';
 import { absentNodeOf, scopeOfRelease, type CheckpointScope } from './rules/scope.ts';
 import {

@@ -6,6 +6,7 @@ import { newImagePaths, type ImagePaths, type VolumeCopy } from '../../../proto/
 import { imageFetchesClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
+import { isReporting } from '../../store/node-status.ts';
 import { knownImages, versionOf } from '../data/rules/data-record.ts';
 import {
   isOfVersion,
@@ -18,7 +19,7 @@ import { fetchRequestOf, imageOf } from '../../images/rules/image-fetch.ts';
 import { pinnedImage } from '../../images/rules/image-pin.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { copiesOf, homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { copiesOf, homeNode } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { askNodes } from '../../volumes/api/survey.ts';
 import type { Nodes } from './local-images.ts';

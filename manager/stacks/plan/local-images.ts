@@ -9,7 +9,7 @@ import {
 } from '../../../proto/gen/images.ts';
 import { imageOriginsClient, nodeImagesClient } from '../../../proto/rpc/images.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
-import { isReporting } from '../../volumes/rules/copies.ts';
+import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { deadlines } from '../../deadlines.ts';

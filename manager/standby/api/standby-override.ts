@@ -5,11 +5,12 @@ import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
+import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
-import { homeName, isReporting } from '../../volumes/rules/copies.ts';
+import { homeName } from '../../volumes/rules/copies.ts';
 import {
   activeStandby,
   liveReports,

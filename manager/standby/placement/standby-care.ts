@@ -18,7 +18,7 @@ import {
   readVolume,
   begunOperation,
 } from '../../volumes/rules/changes.ts';
-import { homeName, homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { homeName, homeNode } from '../../volumes/rules/copies.ts';
 import { usersOf } from '../../volumes/rules/groups/group-volumes.ts';
 import { keepsVolumes } from '../../volumes/rules/holds.ts';
 import { liveReports, standbyName, standbyNode } from '../rules/pairs.ts';
@@ -28,7 +28,7 @@ import { isDifferent } from '../rules/trust.ts';
 import { pickStandby, whyNotStandby, whyOtherOwners } from './standby-node.ts';
 import { readyStandby, sizesOf, whyStandbyNeeded } from './standby-swap.ts';
 import { deadlines } from '../../deadlines.ts';
-import { nodeIs } from '../../store/node-status.ts';
+import { nodeIs, isReporting } from '../../store/node-status.ts';
 
 /** A fault that follows the standby from node to node must not fill their disks with its former copies. */
 const keptCopiesMax = 2;

@@ -1,6 +1,7 @@
+import { isReporting } from '../../store/node-status.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { homeName, homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { homeName, homeNode } from '../../volumes/rules/copies.ts';
 import type { VolumeHold } from '../../volumes/rules/volume-hold.ts';
 import { isInSync, standbyName, standbyNode } from './pairs.ts';
 import { standbyState } from './state.ts';

@@ -4,9 +4,8 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isReporting } from '../../volumes/rules/copies.ts';
 import { pairReportOf } from './pairs.ts';
-import { nodeIs } from '../../store/node-status.ts';
+import { nodeIs, isReporting } from '../../store/node-status.ts';
 
 /** What stays free beside the copies, for DRBD's metadata and the engine. */
 const spareBytes = 128 * 1024 * 1024;

@@ -1,9 +1,10 @@
 // Images of pairs that a volume's row does not know, as after the restore of a state from before the pair.
 import type { VolumeHome } from '../../../proto/gen/objects.ts';
+import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { copyOn, homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { copyOn, homeNode } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 
 export const givenUpMax = 32;

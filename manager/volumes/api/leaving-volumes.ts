@@ -8,7 +8,7 @@ import { homeKey, type VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { loadOf } from '../placement/destination.ts';
 import { activeOperation } from '../rules/changes.ts';
-import { copiesOf, copyOn, homeName, homeNode, isReporting, standingOf } from '../rules/copies.ts';
+import { copiesOf, copyOn, homeName, homeNode, standingOf } from '../rules/copies.ts';
 import { isHostPath } from '../rules/policy.ts';
 import { slotsBoundTo, slotsUsing, volumeRow } from '../rules/users.ts';
 import { hasVanished } from '../rules/vanished.ts';
@@ -20,7 +20,7 @@ import { leftCopies, type LeftCopy } from '../../standby/rules/figures.ts';
 import { pairHold } from '../../standby/rules/hold.ts';
 import { isPaired } from '../../standby/rules/pairs.ts';
 import { leavingStandbys } from '../../standby/placement/leaving-pairs.ts';
-import { isDown } from '../../store/node-status.ts';
+import { isDown, isReporting } from '../../store/node-status.ts';
 
 type VolumeOutcome = Pick<LeavingVolume, 'Fate' | 'To' | 'Reason'>;
 

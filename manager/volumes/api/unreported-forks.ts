@@ -1,6 +1,7 @@
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { isReporting } from '../../store/node-status.ts';
 import type { StoreView } from '../../store/view.ts';
-import { homeNode, isReporting } from '../rules/copies.ts';
+import { homeNode } from '../rules/copies.ts';
 import { holdsData } from '../rules/vanished.ts';
 import { askNodes, type VolumeParts } from './survey.ts';
 import { forkedVolumes, forkError } from '../../controlapi/services/forks.ts';

@@ -7,7 +7,7 @@ import type { ExportQuery, ImportQuery } from '../../../proto/http/volume-archiv
 import { nodeName, nodeRefOf } from '../../specs/nodes/names.ts';
 import { adoptionOf } from '../rules/adoption.ts';
 import { activeOperation } from '../rules/changes.ts';
-import { copiesOf, copyOn, homeName, homeNode, isReporting } from '../rules/copies.ts';
+import { copiesOf, copyOn, homeName, homeNode } from '../rules/copies.ts';
 import { seedRefusal } from '../rules/file-trees.ts';
 import { adoptionHold, holdText, lostHomeHold, vanishedHold } from '../rules/holds.ts';
 import { isBound } from '../rules/mounts.ts';
@@ -24,7 +24,7 @@ import { checkRestorable } from '../api/checks.ts';
 import { checkVolumeName, planRestore } from '../../backups/volume-restore/restore-plan.ts';
 import { databaseAtPath } from '../../../common/pure/volumes/databases.ts';
 import { refuseIfPairSurvives } from '../../standby/rules/lost.ts';
-import { isDown } from '../../store/node-status.ts';
+import { isDown, isReporting } from '../../store/node-status.ts';
 
 /**
  * A deploy, and a caller without the admin role, may import only where a seed would be accepted.

@@ -6,13 +6,14 @@ import { VolumeOperationKind, newVolumeOperation } from '../../../proto/gen/obje
 import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
 import { refuserOf } from '../../operations/ruling.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
+import { isReporting } from '../../store/node-status.ts';
 import {
   activeOperation,
   beginOperation,
   readVolume,
   volumesOfOperation,
 } from '../rules/changes.ts';
-import { copiesOf, copyOn, homeName, homeNode, isReporting } from '../rules/copies.ts';
+import { copiesOf, copyOn, homeName, homeNode } from '../rules/copies.ts';
 import { cleanPath, describeVolume, isHostPath } from '../rules/policy.ts';
 import { volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';

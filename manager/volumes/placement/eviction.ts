@@ -2,6 +2,7 @@ import type { Op } from '../../../proto/gen/changeset.ts';
 import { VolumeOperationKind, VolumeOperationState, Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
+import { isReporting } from '../../store/node-status.ts';
 import {
   activeOperation,
   beginOperation,
@@ -9,7 +10,7 @@ import {
   readVolume,
   stopsTasks,
 } from '../rules/changes.ts';
-import { homeNode, isReporting } from '../rules/copies.ts';
+import { homeNode } from '../rules/copies.ts';
 import { isStranded, keepsVolumes } from '../rules/holds.ts';
 import { volumeGroup, slotsBoundTo } from '../rules/users.ts';
 import { isExcludedBy } from '../../lifecycle/fitness.ts';

@@ -14,7 +14,7 @@ import {
   setHome,
   begunOperation,
 } from '../rules/changes.ts';
-import { copyOn, homeNode, isReporting } from '../rules/copies.ts';
+import { copyOn, homeNode } from '../rules/copies.ts';
 import { mayHaveHomes, needsHome, usesOfTask } from '../rules/mounts.ts';
 import { isHostPath } from '../rules/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../rules/users.ts';
@@ -42,7 +42,7 @@ import { planFailover } from './failover.ts';
 import { dataChange, hasVanished } from '../rules/vanished.ts';
 import { isPaired } from '../../standby/rules/pairs.ts';
 import { setPlainHome } from '../../standby/rules/lost.ts';
-import { nodeIs } from '../../store/node-status.ts';
+import { nodeIs, isReporting } from '../../store/node-status.ts';
 
 const volumePrefix = 'volume/';
 const servicePrefix = serviceKey('');

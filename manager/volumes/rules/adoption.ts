@@ -4,13 +4,13 @@ import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { copiesOf, copyOn, homeName, homeNode, isReporting, type ReportedCopy } from './copies.ts';
+import { copiesOf, copyOn, homeName, homeNode, type ReportedCopy } from './copies.ts';
 import { needsHome, usesOfTask } from './mounts.ts';
 import { isHostPath } from './policy.ts';
 import { possibleUsers } from './users.ts';
 import { strayImages } from '../../standby/rules/stray.ts';
 import { holderId, otherMachines } from '../../store/node-machines.ts';
-import { nodeIs } from '../../store/node-status.ts';
+import { nodeIs, isReporting } from '../../store/node-status.ts';
 
 /** Where a volume without a home gets one. */
 export type Adoption =

@@ -4,7 +4,6 @@ import { nodeName } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeIs } from '../../store/node-status.ts';
 
 /** A copy as its node last reported it. */
 export interface ReportedCopy {
@@ -32,11 +31,6 @@ export function copiesOf(view: StoreView, name: string): readonly ReportedCopy[]
 /** The row of the volume's home; undefined if that node was removed. */
 export function homeNode(view: StoreView, { home }: VolumeRow): NodeRow | undefined {
   return view.node(asId<'node'>(home.nodeId));
-}
-
-/** True when the node has a session and its engine responds, so its inventory is current. */
-export function isReporting(node: NodeRow | undefined): node is NodeRow {
-  return nodeIs(node, 'connected') && node?.status.description?.engineAvailable === true;
 }
 
 /**

@@ -3,12 +3,13 @@ import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
+import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { seedKey, type TreeRow } from '../../store/tables/file-trees.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from './adoption.ts';
-import { copiesOf, homeName, homeNode, isReporting } from './copies.ts';
+import { copiesOf, homeName, homeNode } from './copies.ts';
 import { tasksMounting, volumeRow } from './users.ts';
 import { hasVanished, vanishedText } from './vanished.ts';
 

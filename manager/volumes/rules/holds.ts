@@ -23,7 +23,6 @@ import {
   copyOn,
   homeName,
   homeNode,
-  isReporting,
   standingOf,
 } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
@@ -46,7 +45,7 @@ import { hasSurvivingImage, laterPairHold, strayHold } from '../../standby/rules
 import { isDifferent } from '../../standby/rules/trust.ts';
 import type { VolumeHold } from './volume-hold.ts';
 import { isDisputed } from '../../store/node-machines.ts';
-import { nodeIs } from '../../store/node-status.ts';
+import { nodeIs, isReporting } from '../../store/node-status.ts';
 import {
   chooseCopy,
   orMove,

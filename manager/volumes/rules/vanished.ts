@@ -7,12 +7,13 @@ import {
   type VolumeHome,
   type VolumeInventory,
 } from '../../../proto/gen/objects.ts';
+import { isReporting } from '../../store/node-status.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { endAcceptances } from './acceptances.ts';
 import { beginSeries } from '../../backups/rules/backups.ts';
 import { putHome, readVolume, begunOperation } from './changes.ts';
-import { copyOn, homeName, homeNode, isReporting } from './copies.ts';
+import { copyOn, homeName, homeNode } from './copies.ts';
 import { describeVolume } from './policy.ts';
 import { slotsBoundTo } from './users.ts';
 import { isPaired, pairReportOf } from '../../standby/rules/pairs.ts';

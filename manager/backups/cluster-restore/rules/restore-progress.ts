@@ -16,7 +16,8 @@ import type {
   ClusterRestoreProgress,
   RestoreStep,
 } from '../../../../proto/http/cluster-restore.ts';
-import { homeName, isReporting } from '../../../volumes/rules/copies.ts';
+import { isReporting } from '../../../store/node-status.ts';
+import { homeName } from '../../../volumes/rules/copies.ts';
 import { dumpGap, pendingDumpOf } from '../../rules/dumps.ts';
 import { volumeHoldOf } from '../../../volumes/rules/gate.ts';
 import { holdText, lostHomeHold } from '../../../volumes/rules/holds.ts';

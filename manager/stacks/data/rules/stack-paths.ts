@@ -1,8 +1,9 @@
 import { forLastRelease } from '../../../../common/pure/cluster/last-release.ts';
 import { Table } from '../../../../proto/gen/objects.ts';
 import type { StackPaths } from '../../../../proto/http/stack-paths.ts';
+import { isReporting } from '../../../store/node-status.ts';
 import type { StoreView } from '../../../store/view.ts';
-import { copiesOf, homeNode, isReporting } from '../../../volumes/rules/copies.ts';
+import { copiesOf, homeNode } from '../../../volumes/rules/copies.ts';
 import { hashesOf, pendingSeed } from '../../../volumes/rules/file-trees.ts';
 import { volumeRow } from '../../../volumes/rules/users.ts';
 import { hasVanished } from '../../../volumes/rules/vanished.ts';

@@ -3,9 +3,9 @@ import { asId } from '../../../../common/pure/ids.ts';
 import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability, type ServiceSpec } from '../../../../proto/gen/specs.ts';
 import { nodeName, nodeRef } from '../../../specs/nodes/names.ts';
+import { isReporting } from '../../../store/node-status.ts';
 import { adoptionOf } from '../../../volumes/rules/adoption.ts';
 import { activeOperation } from '../../../volumes/rules/changes.ts';
-import { isReporting } from '../../../volumes/rules/copies.ts';
 import {
   isBound,
   needsHome,
