@@ -110,11 +110,13 @@ const shell = globsOf('shell');
 
 export default defineConfig({
   plugins: ['typescript', 'unicorn', 'oxc', 'import', 'vitest'],
+  jsPlugins: ['./test/tidy/lint-rules.ts'],
   categories: { correctness: 'error' },
   options: { typeAware: true, denyWarnings: true, reportUnusedDisableDirectives: 'error' },
   // The site's types are in packages that only docs/ installs.
   ignorePatterns: ['dist/**', 'coverage/**', 'test/testdata/**', 'docs/**'],
   rules: {
+    'shoal/no-packed-declaration': 'error',
     eqeqeq: 'error',
     'no-var': 'error',
     'prefer-const': 'error',
@@ -217,7 +219,17 @@ export default defineConfig({
         'typescript/no-unsafe-return': 'off',
       },
     },
-    { files: ['test/**/*.test.ts'], rules: { 'max-lines-per-function': 'off' } },
-    { files: ['*.config.ts', 'test/reporter.ts'], rules: { 'import/no-default-export': 'off' } },
+    // A function that declares tests is as long as they are.
+    {
+      files: ['test/**/*.test.ts', 'test/e2e/**/*-steps.ts'],
+      rules: {
+        'max-lines': ['error', { max: 650, skipBlankLines: true, skipComments: true }],
+        'max-lines-per-function': 'off',
+      },
+    },
+    {
+      files: ['*.config.ts', 'test/reporter.ts', 'test/tidy/lint-rules.ts'],
+      rules: { 'import/no-default-export': 'off' },
+    },
   ],
 });

@@ -82,7 +82,8 @@ export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
 }
 
 function pageOf({ section, id }: Route, cluster: Cluster): VNode {
-  const [service, node] = [cluster.serviceById.get(id), cluster.nodeById.get(id)];
+  const service = cluster.serviceById.get(id);
+  const node = cluster.nodeById.get(id);
   if (section === 'overview') return <OverviewPage cluster={cluster} />;
   if (section === 'timeline') return <TimelinePage />;
   if (section === 'map') return <MapPage cluster={cluster} />;
@@ -98,7 +99,8 @@ function pageOf({ section, id }: Route, cluster: Cluster): VNode {
 
 function resourcePageOf(route: Route, cluster: Cluster): VNode {
   const { section, id } = route;
-  const [name, service] = [nameOf(route), cluster.serviceById.get(id)];
+  const name = nameOf(route);
+  const service = cluster.serviceById.get(id);
   if (section === 'volumes' && id === '') return <VolumesPage cluster={cluster} />;
   if (section === 'volumes') return <VolumePage key={id} cluster={cluster} name={name} />;
   if (section === 'jobs' && id === '') return <JobsPage />;

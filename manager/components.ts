@@ -168,7 +168,9 @@ export class Components {
   }
 
   #newApi(): ControlApi {
-    const [parts, clock, calls] = [this.#parts, this.#clock, this.#calls];
+    const parts = this.#parts;
+    const clock = this.#clock;
+    const calls = this.#calls;
     return new ControlApi({
       ...parts,
       unlockKey: this.unlockKey,

@@ -22,7 +22,8 @@ export async function readCredentials(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
   const text = await readText(context, { path, name, bytesMax }, signal);
-  const [values, problems] = [new Map<string, string>(), new Problems()];
+  const values = new Map<string, string>();
+  const problems = new Problems();
   const unset: string[] = [];
   const outer = (key: string): string | undefined => {
     const value = context.variable(key);

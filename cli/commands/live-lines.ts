@@ -7,7 +7,8 @@ export const printEveryMs = 5000;
 
 /** Shows progress on standard error until it is disposed of: in place on a terminal, and otherwise the lines that have changed. */
 export function liveLines(context: CommandContext, read: () => readonly string[]): Disposable {
-  const [screen, ended] = [context.openScreen(), new AbortController()];
+  const screen = context.openScreen();
+  const ended = new AbortController();
   const show = async (): Promise<void> => {
     for (let shown: readonly string[] = []; ;) {
       await context.clock.sleep(screen ? drawEveryMs : printEveryMs, ended.signal);

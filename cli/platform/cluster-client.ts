@@ -227,7 +227,8 @@ export class ClusterClient implements DaemonApi, Disposable {
   }
 
   async #runSearch(prompts: SearchRequest['prompts']): Promise<void> {
-    const [sources, current] = [this.#directory, this.#connection];
+    const sources = this.#directory;
+    const current = this.#connection;
     const waves = addressWaves(sources, current.host);
     const search = new ManagerSearch({
       sources,

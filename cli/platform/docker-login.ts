@@ -66,7 +66,8 @@ async function fromHelper(
   if (end !== 0) throw failure((texts.stderr || texts.stdout).trim().slice(0, 200) || 'it failed');
   try {
     const answer: unknown = JSON.parse(texts.stdout);
-    const [username, password] = [textAt(answer, 'Username'), textAt(answer, 'Secret')];
+    const username = textAt(answer, 'Username');
+    const password = textAt(answer, 'Secret');
     return username === '<token>' ? { identitytoken: password } : { username, password };
   } catch {
     throw failure('its response is not JSON');

@@ -53,7 +53,8 @@ export function parseKnown(value?: unknown): KnownManagers {
 /** The files, best first. The runtime directory serves a list of addresses, and a context whose directory is read-only. */
 export function knownFiles(endpoint: Endpoint): readonly string[] {
   const { context, host, ca } = endpoint;
-  const [config, runtime] = [contextsDirectory(), runtimeDirectory()];
+  const config = contextsDirectory();
+  const runtime = runtimeDirectory();
   const key = context === undefined ? [ca, ...hostsOf(endpoint)] : [context, host];
   return [
     ...(context === undefined ? [] : [`${config}/managers/${shortName(key)}.json`]),

@@ -202,7 +202,8 @@ function hostArguments(destination: string): readonly string[] {
 
 /** Resolves when the remote script has printed the start line. */
 function started(destination: string, child: RunningProgram): Promise<void> {
-  const [stdout, stderr] = [collectText(child.stdout), collectText(child.stderr)];
+  const stdout = collectText(child.stdout);
+  const stderr = collectText(child.stderr);
   return new Promise((resolve, reject) => {
     child.stdout.on('data', () => stdout().includes(startLine) && resolve());
     child.on('close', () => reject(loginFailure(destination, stderr() || stdout())));

@@ -11,7 +11,8 @@ export async function openLayerFiles(): ReturnType<DockerHost['openLayerFiles']>
   const parent = process.getBuiltinModule('node:os').tmpdir();
   const path = await fs.mkdtemp(`${parent}/shoal-layers-`).catch(() => undefined);
   if (path === undefined) return undefined;
-  const [own, names] = [await fs.lstat(path), await fs.readdir(parent).catch(() => [])];
+  const own = await fs.lstat(path);
+  const names = await fs.readdir(parent).catch(() => []);
   const remove = (one = path): Promise<void> => fs.rm(one, { recursive: true }).catch(() => {});
   for (const name of names.filter((one) => /^shoal-layers-\w{6}$/.test(one))) {
     const old = await fs.lstat(`${parent}/${name}`).catch(() => own);

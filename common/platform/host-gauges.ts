@@ -13,7 +13,8 @@ export class KernelGauges implements HostGauges {
   }
 
   host(): HostReading | undefined {
-    const [stat, memory] = [this.#read('/proc/stat'), this.#read('/proc/meminfo')];
+    const stat = this.#read('/proc/stat');
+    const memory = this.#read('/proc/meminfo');
     // The columns after the eighth repeat time that the first two include.
     const ticks = /^cpu +(.*)/.exec(stat)?.[1]?.split(' ', 8).map(Number) ?? [];
     const totalTicks = ticks.reduce((sum, each) => sum + each, 0);

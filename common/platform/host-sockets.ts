@@ -27,7 +27,8 @@ export const hostSockets: HostSockets = {
   },
 
   async inodesOf(pid) {
-    const [inodes, family] = [new Set<string>(), new Set([String(pid)])];
+    const inodes = new Set<string>();
+    const family = new Set([String(pid)]);
     for (const member of family.values().take(processesMax)) {
       for (const descriptor of await entries(`/proc/${member}/fd`)) {
         if (Number(descriptor) >= descriptorsMax) continue;

@@ -83,8 +83,10 @@ export class ImageArchiveFiles implements ImageArchives {
   }
 
   async sweep(isKept?: (layer: string) => boolean): Promise<void> {
-    const [indexes, entries] = [await this.#files(this.#index), await this.#files(this.#entries)];
-    const [written, commits] = [this.#written, this.#commits];
+    const indexes = await this.#files(this.#index);
+    const entries = await this.#files(this.#entries);
+    const written = this.#written;
+    const commits = this.#commits;
     const complete = await this.#complete();
     const used = new Set([...[...complete.values()].flat(), ...(written ?? [])]);
     for (const { name } of indexes)

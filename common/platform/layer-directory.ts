@@ -109,7 +109,8 @@ export class LayerDirectory implements LayerFiles {
     plain: Chunks,
     { layer, meter }: Parameters<LayerFiles['pack']>[1],
   ): Promise<LayerBlob | undefined> {
-    const [hash, compress] = [createHash('sha256'), this.#compress];
+    const hash = createHash('sha256');
+    const compress = this.#compress;
     async function* members(): Chunks {
       // Two blocks are compressed while the next is read.
       const running: Promise<Uint8Array>[] = [];
@@ -189,7 +190,8 @@ export class LayerDirectory implements LayerFiles {
   ): Promise<LayerBlob | undefined> {
     await using file = await this.#create(stem);
     const hash = createHash('sha256');
-    let [size, layer] = [0, ''];
+    let size = 0;
+    let layer = '';
     async function* blocks(): Chunks {
       layer = yield* content;
     }

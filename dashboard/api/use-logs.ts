@@ -49,6 +49,7 @@ export function useLogs(serviceId: string, hasTty: boolean, tail: number): Logs 
 
 /** Lines without a time come last. */
 function byTime(left: LogLine, right: LogLine): number {
-  const [first, second] = [left.time || '~', right.time || '~'];
+  const first = left.time || '~';
+  const second = right.time || '~';
   return Number(first > second) - Number(first < second);
 }

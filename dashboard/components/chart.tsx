@@ -95,7 +95,8 @@ function summaryOf(
 ): string {
   const known = values.filter((value) => value !== null);
   if (known.length === 0) return 'no figures in this range';
-  const [average, peak] = [sum(known, (value) => value) / known.length, Math.max(...known)];
+  const average = sum(known, (value) => value) / known.length;
+  const peak = Math.max(...known);
   const when = peak > average ? ` at ${timeOfDay(timesMs[values.indexOf(peak)] ?? 0)}` : '';
   return `average ${format(average)}, peak ${format(peak)}${when}`;
 }

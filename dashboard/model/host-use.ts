@@ -31,7 +31,8 @@ export function amountsOf(
     return values.length === 0 ? undefined : sum(values, (value) => value / unit);
   };
   if (resource === 'Disk') {
-    const [used, total] = [measured('DiskUsedBytes'), measured('DiskBytes')];
+    const used = measured('DiskUsedBytes');
+    const total = measured('DiskBytes');
     return { used, reserved: undefined, total, format: bytes };
   }
   const [field, unit] =

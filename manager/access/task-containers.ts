@@ -89,7 +89,8 @@ function findByName(view: StoreView, ref: string): TaskContainer | undefined {
   const named = view.task(asId<'task'>(ref.slice(ref.lastIndexOf('.') + 1)));
   if (named !== undefined && taskName(named) === ref) return containerOf(view, named);
   // A node's name may contain dots, and a service's name cannot.
-  const [name, slot] = [ref.slice(0, ref.indexOf('.')), ref.slice(ref.indexOf('.') + 1)];
+  const name = ref.slice(0, ref.indexOf('.'));
+  const slot = ref.slice(ref.indexOf('.') + 1);
   const service = serviceNamed(view, name);
   if (service === undefined) return undefined;
   const tasks = view.tasksOfService(service.id).filter((task) => isInSlot(view, task, slot));

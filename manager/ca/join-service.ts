@@ -353,7 +353,8 @@ export class JoinService {
   }
 
   #cluster(): IssuingState {
-    const [cluster, authority] = [this.#view.cluster(), this.#view.authority()];
+    const cluster = this.#view.cluster();
+    const authority = this.#view.authority();
     if (cluster !== undefined && authority !== undefined) return { cluster, authority };
     throw new ShoalError('unavailable', 'this manager does not know the cluster yet');
   }

@@ -32,7 +32,8 @@ export class RootRotationDecider implements Decider {
   }
 
   decide(view: StoreView, _key: string, now: DecideTime): Decision {
-    const [cluster, authority] = [view.cluster(), view.authority()];
+    const cluster = view.cluster();
+    const authority = view.authority();
     const rotation = authority?.keys.rotation;
     if (cluster === undefined || authority === undefined || rotation === undefined)
       return noDecision;

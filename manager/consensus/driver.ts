@@ -215,7 +215,8 @@ export class ConsensusDriver {
    *   `invalidArgument` for a malformed snapshot, and disk errors. No partial file remains.
    */
   async receiveSnapshot(message: Message, content: AsyncIterable<Uint8Array>): Promise<void> {
-    const [storage, member] = [this.#storage, this.#member];
+    const storage = this.#storage;
+    const member = this.#member;
     const isOut = this.#isEnding || this.#isOver || this.#isLeftBehind;
     if (storage === undefined || member === undefined || isOut)
       throw new ShoalError('unavailable', 'this Raft member is not running');

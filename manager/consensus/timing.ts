@@ -74,7 +74,8 @@ export class Timing {
 
   /** Records that the log has begun, or has ended, the write and sync of one group. */
   writing(isWriting: boolean): void {
-    const [beganMs, nowMs] = [this.#writeBeganMs, this.#clock.nowMs()];
+    const beganMs = this.#writeBeganMs;
+    const nowMs = this.#clock.nowMs();
     this.#writeBeganMs = isWriting ? nowMs : undefined;
     if (beganMs === undefined) return;
     this.#writeMs = Math.min(nowMs - beganMs, measuredMsMax);

@@ -64,7 +64,8 @@ function checkVariable(name: string, value: string): void {
 
 function withPort(given: string): string {
   const match = /^\[(.+)\](?::(\d+))?$/.exec(given) ?? /^([^:]+):(\d+)$/.exec(given);
-  const [address, port] = [match?.[1] ?? given, Number(match?.[2] ?? 53)];
+  const address = match?.[1] ?? given;
+  const port = Number(match?.[2] ?? 53);
   if (!isIpAddress(address) || port < 1 || port > 65_535)
     refuseInput('a resolver must be an IP address with an optional port, such as 192.0.2.1:53');
   return `${address.includes(':') ? `[${address}]` : address}:${port}`;

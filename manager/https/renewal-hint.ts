@@ -26,7 +26,8 @@ export async function followHint(
   const state = records.get(hostId(host));
   const id = platform.renewalId(state.chainPem);
   if (id === undefined) return Infinity;
-  const [settings, accountKeyPkcs8] = [acmeSettingsOf(view()), records.get(accountId).keyPkcs8];
+  const settings = acmeSettingsOf(view());
+  const accountKeyPkcs8 = records.get(accountId).keyPkcs8;
   const client = new AcmeClient({ ...parts, settings, accountKeyPkcs8, signal });
   try {
     const response = await client.renewalInfo(id);

@@ -52,7 +52,8 @@ export function goalOf(
   if (source?.tls === RouteTls.internal) return { issuer: internalIssuer, scope: internalIssuer };
   if (source?.tls !== RouteTls.auto) return undefined;
   const settings = acmeSettingsOf(view);
-  const [issuer, zone] = [directoryOf(settings), zoneOf(view, host)];
+  const issuer = directoryOf(settings);
+  const zone = zoneOf(view, host);
   const scope = `${issuer} ${settings.generation}${zone ? ` dns ${zone.version}` : ''}`;
   return {
     issuer,

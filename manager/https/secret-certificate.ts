@@ -49,7 +49,8 @@ export class SecretCertificates {
     if (key.label.startsWith('ENCRYPTED') || text.includes('Proc-Type: 4,ENCRYPTED'))
       return 'the private key is protected by a password';
     if (key.der === undefined) return 'the private key is damaged';
-    const [chainPem, keyPem] = [chain.join(''), toPem(key.label, key.der)];
+    const chainPem = chain.join('');
+    const keyPem = toPem(key.label, key.der);
     const facts = this.#reader.readPair(chainPem, keyPem);
     return typeof facts === 'string' ? facts : { secretId, chainPem, keyPem, facts };
   }

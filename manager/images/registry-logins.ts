@@ -39,7 +39,8 @@ export class LoginControl implements LoginApi {
   }
 
   async put(context: RequestContext, login: Login): Promise<string> {
-    const [id, spec] = [this.#newId(), loginSpec(login)];
+    const id = this.#newId();
+    const spec = loginSpec(login);
     return await submitChange(this.#parts, context, (view) => loginChange(view, id, spec));
   }
 

@@ -223,7 +223,8 @@ function withNodeStallLimit<Result>(
   step: Step,
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
-  const [{ clock }, { isBlocking, signal }] = [parts, step];
+  const { clock } = parts;
+  const { isBlocking, signal } = step;
   if (isBlocking === undefined) return work(signal);
   const progress = (): unknown => (stalledNode(parts, step) && isBlocking()) || clock.nowMs();
   const error = (): Error => {

@@ -59,7 +59,8 @@ function mayEndWork(event: StoreEvent): boolean {
 export function mayRegroup(event: StoreEvent): boolean {
   if (event.table !== Table.services)
     return event.table === Table.nodes || event.table === Table.volumes;
-  const [before, after] = [event.before?.current, event.after?.current];
+  const before = event.before?.current;
+  const after = event.after?.current;
   return before !== after && (before?.spec.group ?? after?.spec.group) !== undefined;
 }
 

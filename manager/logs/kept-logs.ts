@@ -39,7 +39,8 @@ interface SurveyParts {
 }
 
 export async function surveyKeptLogs(parts: SurveyParts, query: KeptQuery): Promise<KeptSurvey> {
-  const [{ view }, { serviceIds, stack, names }] = [parts, query];
+  const { view } = parts;
+  const { serviceIds, stack, names } = query;
   const answers = await Promise.all(view.nodes().map((node) => listOn(parts, node, query)));
   const isWanted = (log: KeptLog): boolean => {
     // A node may not have received the purge yet.
@@ -70,7 +71,8 @@ async function listOn(
   if (isDown(node)) return missing('the node is down');
   const logs: KeptTask[] = [];
   try {
-    for (let [after, pages] = ['', 0]; pages < pagesMax; pages += 1) {
+    let after = '';
+    for (let pages = 0; pages < pagesMax; pages += 1) {
       const request = newListKeptLogsRequest({ stack, serviceIds, after });
       const client = keptLogsClient(channelTo(node.id));
       const page = await client.listKeptLogs(request, { signal, deadlineMs: answerMs });

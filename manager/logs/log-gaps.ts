@@ -41,7 +41,8 @@ export async function logGaps(
   for (const id of target.kind === 'services' ? target.ids : []) {
     const service = view.service(id);
     if (!service || service.createdAtMs > untilMs) continue;
-    const [endMs, why] = [removedUntilMs(view, service), 'its earlier tasks were removed'];
+    const endMs = removedUntilMs(view, service);
+    const why = 'its earlier tasks were removed';
     const state = silent.length > 0 ? 'may be missing' : 'are gone';
     note(id, Math.min(endMs, keptFromMs(view, service, logs)), why, state);
     // No node reports what it did not keep, or what another node has taken with it.
@@ -55,7 +56,8 @@ export async function logGaps(
   const starts = { ...options, follow: false, tail: 0, filter: undefined, findsRotation: true };
   for await (const messages of read(starts))
     for (const line of messages.filter((one) => one.kind === 'line')) {
-      const [task, firstMs = 0] = [view.task(asId(line.taskId)), parseRfc3339(line.timestamp)];
+      const task = view.task(asId(line.taskId));
+      const firstMs = parseRfc3339(line.timestamp) ?? 0;
       if (task && firstMs > (task.runningSinceMs || task.createdAtMs) + startMs)
         note(task.serviceId, firstMs, 'the engine has rotated them');
     }

@@ -38,7 +38,8 @@ export function eventsSince(
 ): readonly StoreEvent[] {
   const { revision } = view;
   return touched.flatMap(({ table, key, facet }, index) => {
-    const [before, after] = [rows[index], view.row(table, key)];
+    const before = rows[index];
+    const after = view.row(table, key);
     if (after === before) return [];
     return [storeEvent({ revision, table, key, facets: [facet], before, after })];
   });

@@ -91,13 +91,16 @@ export class Membership {
    * progress, so call it on the leader.
    */
   canGo(raftId: number): boolean {
-    const [confState, peers, self] = [this.#confState, this.#peers, this.#parts.raftId];
+    const confState = this.#confState;
+    const peers = this.#peers;
+    const self = this.#parts.raftId;
     return !confState.voters.includes(raftId) || canGo({ confState, peers, self }, raftId);
   }
 
   /** Like `canGo`, for a follower: `isAnswering` says which voters are reachable. */
   canGoBy(isAnswering: (raftId: number) => boolean, raftId: number): boolean {
-    const [confState, self] = [this.#confState, this.#parts.raftId];
+    const confState = this.#confState;
+    const self = this.#parts.raftId;
     const answering = confState.voters.filter((id) => isAnswering(id));
     const peers = answering.map((id) => ({ id, matchIndex: 0, isActive: true }));
     return !confState.voters.includes(raftId) || canGo({ confState, peers, self }, raftId);

@@ -49,7 +49,8 @@ export class MeshDecider implements Decider {
   }
 
   decide(view: StoreView, _key: string, { nowMs, clusterMs }: DecideTime): Decision {
-    const [cluster, mesh] = [view.cluster(), meshOf(view)];
+    const cluster = view.cluster();
+    const mesh = meshOf(view);
     if (cluster === undefined || !mesh.switching) return noDecision;
     const step = (isTest(mesh) ? afterTest : afterStage)(view, mesh, clusterMs);
     if (step) return { ...noDecision, sets: [meshWrite(cluster, step.reason, step.mesh)] };

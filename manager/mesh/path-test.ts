@@ -23,7 +23,8 @@ export function judgeTunnels(
 ): PathTestResult | undefined {
   const unproven = pairsWithout(nodes, listed(nodes, 'provenPeers'));
   if (unproven === undefined) return undefined;
-  const [isNarrow, isClear] = [listed(nodes, 'narrowPeers'), listed(nodes, 'clearPeers')];
+  const isNarrow = listed(nodes, 'narrowPeers');
+  const isClear = listed(nodes, 'clearPeers');
   // Without one working tunnel there is nothing to switch to, and the test itself may be what a firewall drops.
   const provesNone = unproven.length === (nodes.length * (nodes.length - 1)) / 2;
   const { narrow, blocked, apart } = Object.groupBy(unproven, (pair) => {

@@ -56,7 +56,8 @@ export function activitiesOf(view: StoreView, nowMs: number): readonly Activity[
 
 function ofStack(view: StoreView, row: StackRow): readonly Activity[] {
   const { lock, hold, commands, preview } = row.releases;
-  const [stack, release] = [row.id, activeRelease(row)];
+  const stack = row.id;
+  const release = activeRelease(row);
   const all: Activity[] = release ? [ofRelease(view, row, release)] : [];
   const about = { id: lock?.id ?? '', stack, sinceMs: row.updatedAtMs };
   const add = (kind: ActivityKind, title: string, stops?: readonly string[]): void =>
@@ -149,7 +150,8 @@ function waitingDrain(
   node: NodeRow,
   all: readonly Activity[],
 ): Activity | undefined {
-  const [{ id }, tasks] = [node, view.tasksOfNode(node.id).filter(isLive)];
+  const { id } = node;
+  const tasks = view.tasksOfNode(node.id).filter(isLive);
   const work = tasks[0] && all.find(({ nodeIds }) => nodeIds?.includes(id));
   if (work === undefined) return undefined;
   const title = `the drain of node ${nodeName(node)}`;

@@ -39,7 +39,10 @@ export type ActivityKind =
 
 type Row<Columns = typeof operationKinds> = { readonly [At in keyof Columns]: Outcome };
 
-const [_, W, R, I] = ['proceed', 'wait', 'refuse', 'interrupt'] as const;
+const _ = 'proceed';
+const W = 'wait';
+const R = 'refuse';
+const I = 'interrupt';
 
 /**
  * No cycle of waits is possible. A release waits only before its checkpoint, and is waited for only afterwards. A volume operation

@@ -40,7 +40,9 @@ export class ApplyAcks {
 
   /** Sends the pending acknowledgement and credit. Returns false if there was none. */
   send(): boolean {
-    const [index, entries, bytes] = [this.#index, this.#entries, this.#bytes];
+    const index = this.#index;
+    const entries = this.#entries;
+    const bytes = this.#bytes;
     this.#index = undefined;
     this.#entries = 0;
     this.#bytes = 0;

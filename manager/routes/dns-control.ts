@@ -46,7 +46,8 @@ export class DnsControl implements DnsProviderApi {
   }
 
   async put(context: RequestContext, zone: string, given: DnsProvider): Promise<DnsProviderChange> {
-    const [Zone, dnsProvider] = [canonicalZone(zone), canonicalProvider(given)];
+    const Zone = canonicalZone(zone);
+    const dnsProvider = canonicalProvider(given);
     const problem = await this.#parts.certificates?.lego.problemWith(dnsProvider, context.signal);
     return await submitChange(this.#parts, context, (view) => {
       if (problem !== undefined) throw invalid(`this manager cannot use the provider: ${problem}`);

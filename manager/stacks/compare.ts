@@ -29,7 +29,8 @@ export function compareSpecs(
   };
   const latest = latestChange(released, current.spec) ?? versions.slice(-2);
   const { from = latest[0] ?? 'current', to = latest[1] ?? 'current' } = range;
-  const [before, after] = [specOf(from), specOf(to)];
+  const before = specOf(from);
+  const after = specOf(to);
   return { versions, from, to, before, after, summary: shownChanges(before, after) };
 }
 
@@ -49,7 +50,8 @@ function latestChange(
   released: readonly Version[],
   current: ServiceSpec,
 ): readonly string[] | undefined {
-  let [name, spec] = ['current', current];
+  let name = 'current';
+  let spec = current;
   for (const [olderName, older] of released.toReversed()) {
     if (shownChanges(older, spec).length > 0) return [olderName, name];
     [name, spec] = [olderName, older];

@@ -22,7 +22,8 @@ export async function releaseActivities(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const stack = view.row(Table.stacks, stackName);
-  const [release, options] = [activeRelease(stack), { signal, deadlineMs: 2000 }];
+  const release = activeRelease(stack);
+  const options = { signal, deadlineMs: 2000 };
   if (!stack || !release) return [];
   const needs = needsOfRelease(view, release).flatMap((one) => one.needs);
   const fetches = needs.map(async ({ nodeId, spec, filesOf }) => {

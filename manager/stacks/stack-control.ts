@@ -136,7 +136,8 @@ export class StackControl implements StackApi {
   }
 
   async activities(context: RequestContext, name: string): Promise<readonly string[]> {
-    const [{ view }, { scope, signal }] = [this.#parts.proposer, context];
+    const { view } = this.#parts.proposer;
+    const { scope, signal } = context;
     const lines = await releaseActivities(this.#cluster, view, name, signal);
     return scope ? lines.map(foreignNameMask({ view, scope })) : lines;
   }

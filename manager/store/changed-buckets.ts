@@ -25,7 +25,8 @@ export function parseBucket(name: string): BucketName | undefined {
     const table = withBuckets.find((each) => tableName(each.table) === name);
     return table && { table, id: undefined };
   }
-  const [prefix, id] = [name.slice(0, slash), name.slice(slash + 1)];
+  const prefix = name.slice(0, slash);
+  const id = name.slice(slash + 1);
   const table = withBuckets.find(({ kind }) => kind === prefix);
   return table === undefined || id === '' ? undefined : { table, id };
 }

@@ -1,7 +1,8 @@
 import { spread } from './checksum.ts';
 
 /** Seeds of the two 32-bit hashes: the FNV-1a offset basis and a second constant. */
-const [basis, otherBasis] = [0x811c9dc5, 0x9e3779b9];
+const basis = 0x811c9dc5;
+const otherBasis = 0x9e3779b9;
 const prime = 0x01000193;
 
 /**
@@ -18,7 +19,8 @@ export class StateHash {
 
   /** Adds a record whose position does not matter. */
   add(record: Uint8Array): void {
-    let [low, high] = [basis, otherBasis];
+    let low = basis;
+    let high = otherBasis;
     // Compute both halves in one pass: hashing is a quarter of a snapshot's cost.
     for (const byte of record) {
       low = Math.imul(low ^ byte, prime);

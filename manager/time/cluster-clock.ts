@@ -26,14 +26,16 @@ export class ClusterClock implements Clock {
   }
 
   wallMs(): number {
-    const [hostMs, steadyMs] = [this.host.wallMs(), this.steadyMs()];
+    const hostMs = this.host.wallMs();
+    const steadyMs = this.steadyMs();
     const isNear = Math.abs(hostMs - steadyMs) <= timeSlackMs;
     return isNear ? hostMs : steadyMs;
   }
 
   /** The store's time, advanced by the monotonic clock since it was first read. The proposer reads it after each apply. */
   steadyMs(): number {
-    const [storeMs, nowMs] = [this.#view.clusterMs, this.host.nowMs()];
+    const storeMs = this.#view.clusterMs;
+    const nowMs = this.host.nowMs();
     const lagMs = this.#offsetMs + nowMs - storeMs;
     if (storeMs !== this.#storeMs && (lagMs < 0 || lagMs > commitMs)) this.#offsetMs -= lagMs;
     this.#storeMs = storeMs;

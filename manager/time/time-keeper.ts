@@ -90,7 +90,8 @@ export class TimeKeeper {
       record,
       proposer: { view },
     } = this.#parts;
-    const [readings, clusterMs] = [this.#parts.readings(), clock.steadyMs()];
+    const readings = this.#parts.readings();
+    const clusterMs = clock.steadyMs();
     const better = betterTime(readings, clusterMs);
     const sleptMs = this.#sleptMs(clusterMs);
     if (better === undefined) {

@@ -129,7 +129,8 @@ export class FailingRoutes {
       const query = { serviceId, route: route.name, nowMs, windowMs, versions: isOfTask };
       return { windowMs, figures: this.#traffic.read(view, query).sum };
     };
-    const [short, long] = [read(recentMs), read(trafficWindowMsMax)];
+    const short = read(recentMs);
+    const long = read(trafficWindowMsMax);
     const { windowMs, figures } = short.figures.requests >= manyRequests ? short : long;
     const strength = strengthOf(failingSinceMs === undefined ? 'degraded' : 'stillDegraded', {
       latest: { attempts: figures.requests, failures: figures.errors },

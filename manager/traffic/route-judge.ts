@@ -134,7 +134,8 @@ function isSignificant(sample: Sample, before: Sample | undefined, limit: number
 
 /** One end of Wilson's score interval, which also holds for small samples and for shares of 0 and 1. */
 function wilson(sample: Sample, side: 1 | -1): number {
-  const [n, share] = [sample.attempts, shareOf(sample)];
+  const n = sample.attempts;
+  const share = shareOf(sample);
   const spread = z * Math.sqrt(n * share * (1 - share) + (z * z) / 4);
   return (n * share + (z * z) / 2 + side * spread) / (n + z * z);
 }

@@ -59,7 +59,8 @@ export class Series {
 
   #at(atMs: number): Sample {
     const index = this.#samples.findLastIndex((sample) => sample.atMs <= atMs);
-    const [before, after] = [this.#samples[index], this.#samples[index + 1]];
+    const before = this.#samples[index];
+    const after = this.#samples[index + 1];
     if (before === undefined) return { ...(after ?? zero), atMs };
     const sinceMs = atMs - before.atMs;
     if (after === undefined)

@@ -419,8 +419,10 @@ function parseAddress({ text, name }: Given): TcpAddress {
 }
 
 function parseRemoteApi(give: (flag: FlagName) => Given): RemoteApiConfig {
-  const [address, names] = [give('--api-addr'), give('--api-names')];
-  const [cert, key] = [give('--api-cert'), give('--api-key')];
+  const address = give('--api-addr');
+  const names = give('--api-names');
+  const cert = give('--api-cert');
+  const key = give('--api-key');
   if ((cert.text === '') !== (key.text === ''))
     throw refusal(cert.name, 'give both --api-cert and --api-key, or neither');
   const list = names.text === '' ? [] : names.text.split(',').map((name) => name.trim());

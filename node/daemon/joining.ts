@@ -115,7 +115,9 @@ export async function enrol(
   const limit = { clock: parts.clock, durationMs: limits.joinAttemptMs, signal };
   const failures = new Map<string, ShoalError>();
   let advice = '; check the addresses, and that the port can be reached from here';
-  let [silent, late, hasResponse] = [0, 0, false];
+  let silent = 0;
+  let late = 0;
+  let hasResponse = false;
   const open = new Set(plan.remotes.map(hostPortText));
   const tryAt = async (address: string): Promise<Identity | undefined> => {
     const attempt = { plan, key, address };

@@ -153,15 +153,14 @@ async function serve(
   log: Log,
   stop: StopSignals,
 ): Promise<void> {
-  const [entropy, clock] = [new NodeEntropy(), new NodeClock()];
-  const random = seededRandom(Buffer.from(entropy.bytes(6)).readUIntBE(0, 6));
-  const [net, disk, resumed] = [new NodeNet(), new NodeDisk(), Promise.withResolvers<void>()];
+  const { entropy, clock, random, net, disk, commands } = hostPorts();
+  const resumed = Promise.withResolvers<void>();
   await using root = await DataRoot.open(config.dataRoot);
-  const [counted, guard] = [new PrometheusMetrics(), new ActivationGuard(config.engineSocket)];
+  const counted = new PrometheusMetrics();
+  const guard = new ActivationGuard(config.engineSocket);
   const proxy = newProxyClient(root.paths.proxy, { net, clock, random, log }, counted);
   await using engine = new EngineClient(config.engineSocket, guard);
   const room = new DiskWatch({ disk, clock, log, path: root.path });
-  const commands = new ProcessCommands(process.env['PATH']);
   const shared = { ...config, disk, engine, commands, publishedPorts: proxy, clock, random, log };
   await using doctor = wireDoctor({ ...shared, net, dataRoot: root.path, node: () => node });
   const engineSocket = new EngineSocket(config.engineSocket, guard);
@@ -200,7 +199,8 @@ async function serve(
     traceId: traceIdSource(random.fork('traces')),
   };
   await using api = new SocketApi({ ...served, control: node, clock });
-  const [gauges, dns] = [daemonMetrics(node, proxy, room), dnsMetrics(proxy, counted, clock)];
+  const gauges = daemonMetrics(node, proxy, room);
+  const dns = dnsMetrics(proxy, counted, clock);
   await using metrics = new MetricsListener(clock, gauges, counted, dns);
   await using group = new TaskGroup();
   group.spawn('proxy', (signal) => proxy.run(signal));
@@ -218,6 +218,27 @@ async function serve(
   await Promise.race([node.start().finally(resumed.resolve), stop.requested]);
   await stop.requested;
   await api.close(apiGraceMs);
+}
+
+interface HostPorts {
+  readonly entropy: NodeEntropy;
+  readonly clock: NodeClock;
+  readonly random: Random;
+  readonly net: NodeNet;
+  readonly disk: NodeDisk;
+  readonly commands: ProcessCommands;
+}
+
+function hostPorts(): HostPorts {
+  const entropy = new NodeEntropy();
+  return {
+    entropy,
+    clock: new NodeClock(),
+    random: seededRandom(Buffer.from(entropy.bytes(6)).readUIntBE(0, 6)),
+    net: new NodeNet(),
+    disk: new NodeDisk(),
+    commands: new ProcessCommands(process.env['PATH']),
+  };
 }
 
 process.exitCode = await main(process.argv.slice(2));

@@ -89,7 +89,9 @@ export function parseNatsSettings(give: Give, env: Environment): NatsSettings | 
   const urls = text
     .split(',')
     .map((url, index) => parseUrl(url.trim(), `${name}: URL ${index + 1}`));
-  const [ca, cert, key] = [fileOf(give, 'ca'), fileOf(give, 'cert'), fileOf(give, 'key')];
+  const ca = fileOf(give, 'ca');
+  const cert = fileOf(give, 'cert');
+  const key = fileOf(give, 'key');
   if ((cert === undefined) !== (key === undefined))
     throw invalid('give both --nats-cert and --nats-key, or neither');
   return Object.freeze({
@@ -140,7 +142,8 @@ function parseLogin(give: Give, env: Environment, urls: readonly NatsUrl[]): Nat
   if ((user === '') !== (password === undefined))
     throw invalid('give --nats-user together with --nats-password-file or SHOAL_NATS_PASSWORD');
   const token = secretOf(fileOf(give, 'token-file'), 'SHOAL_NATS_TOKEN', env);
-  const [creds, nkey] = [fileOf(give, 'creds'), fileOf(give, 'nkey')];
+  const creds = fileOf(give, 'creds');
+  const nkey = fileOf(give, 'nkey');
   const logins = urls.flatMap(({ login }) => login ?? []);
   if (password !== undefined) logins.push({ kind: 'password', user, secret: password });
   if (token !== undefined) logins.push({ kind: 'token', secret: token });

@@ -150,8 +150,10 @@ export async function startHostWorker(
   const { identity, engine, disk, paths, clock, random, log } = parts;
   const { nodeId } = identity.current;
   let tls = describeTls(identity.current);
-  const [warnings, host] = [new WarningWatch(clock, parts.warnings), new HostWatch(parts)];
-  const [restic, reboots] = [new ResticWatch(), new RebootWatch(parts.publishedPorts)];
+  const warnings = new WarningWatch(clock, parts.warnings);
+  const host = new HostWatch(parts);
+  const restic = new ResticWatch();
+  const reboots = new RebootWatch(parts.publishedPorts);
   await restic.refresh();
   const agent: Agent = await startWorker({
     ...session,
@@ -164,13 +166,10 @@ export async function startHostWorker(
     ...hostVolumePorts(parts, () => agent),
     compression: zstd,
     ...kernelPorts(),
+    ...socketPorts(),
     commands: parts.commands,
-    taskSockets,
-    hostSockets,
     floatingHost: new NodeFloatingHost(nodeId, parts.addressProgram),
     hostFiles: new NodeHostFiles(),
-    bindUdp,
-    peerSockets: new NodePeerSockets(),
     metrics: parts.metrics,
     publishedPorts: parts.publishedPorts,
     serviceNames: parts.serviceNames,
@@ -211,6 +210,13 @@ export async function startHostWorker(
   group.spawn('restic version', (signal) => restic.run(clock, changed, signal));
   group.spawn('due reboots', (signal) => reboots.run(clock, changed, signal));
   return agent;
+}
+
+function socketPorts(): Pick<
+  WorkerParts,
+  'taskSockets' | 'hostSockets' | 'bindUdp' | 'peerSockets'
+> {
+  return { taskSockets, hostSockets, bindUdp, peerSockets: new NodePeerSockets() };
 }
 
 function kernelPorts(): Pick<WorkerParts, 'containerProbe' | 'gauges' | 'memory'> {

@@ -52,7 +52,8 @@ export class PathProber {
     // Use the same source address as the VXLAN device.
     const source = link && request.source;
     const mtuBytes = Math.min(wireMtu(link, links), mtuBytesMax || Infinity);
-    const [small, all] = [probePayloads(token), probePayloads(token, mtuBytes)];
+    const small = probePayloads(token);
+    const all = probePayloads(token, mtuBytes);
     for (let round = 0; round < rounds; round += 1) {
       for (const { address, port, measureMtu } of targets) {
         if (parseIpv4(address) !== undefined)

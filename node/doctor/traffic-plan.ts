@@ -94,7 +94,8 @@ function placesOf({ plan, sets }: AppliedNetworks): Map<string, Map<string, Plac
   const places = new Map(plan.networks.keys().map((id) => [id, new Map<string, Place>()]));
   for (const member of sets.values().flatMap(({ members }) => members)) {
     for (const { networkId, address: cidr } of member.serving ? member.addresses : []) {
-      const [network, byNode] = [plan.networks.get(networkId), places.get(networkId)];
+      const network = plan.networks.get(networkId);
+      const byNode = places.get(networkId);
       if (network === undefined || byNode?.has(member.nodeId) !== false) continue;
       const address = addressWithin(network, cidr);
       if (address !== undefined) byNode.set(member.nodeId, { member, address });

@@ -216,7 +216,8 @@ function preconditionText(message: string, { service, node, state }: ErrorFields
  * counts if known.
  */
 function leaveText({ managers, reachable }: ErrorFields): string {
-  const [all, answering] = [Number(managers), Number(reachable ?? 0)];
+  const all = Number(managers);
+  const answering = Number(reachable ?? 0);
   if (all === 1) return leaveLast;
   if (answering === 0) return leaveUncounted + leaveOneOfMany;
   const losesQuorum = answering - 2 <= all - answering;

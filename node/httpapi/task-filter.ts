@@ -40,7 +40,8 @@ export function readTaskFilter(given: URLSearchParams, nodeId: string): TaskFilt
 
 function kindOf(container: JsonObject, nodeId: string): 'task' | 'helper' | 'plain' {
   const fields = new JsonFields(container);
-  const [names, labels] = [fields.texts('Names'), fields.textMap('Labels')];
+  const names = fields.texts('Names');
+  const labels = fields.textMap('Labels');
   if (names.includes(`/${logProbePrefix}${nodeId}`)) return 'helper';
   const taskId = labels.get(taskLabels.taskId);
   if (!taskId) return 'plain';

@@ -24,7 +24,8 @@ export function stepWarnings(
   const polled = boundedWarnings(warnings);
   const known = new Set([...state.polled, ...state.reported].map(withoutNumbers));
   const lasting = polled.filter((text) => known.has(withoutNumbers(text)));
-  const [before, after] = [state.reported.join('\n'), lasting.join('\n')];
+  const before = state.reported.join('\n');
+  const after = lasting.join('\n');
   const pauseMs = withoutNumbers(before) === withoutNumbers(after) ? numbersPauseMs : reportPauseMs;
   if (before === after || nowMs - state.reportedAtMs < pauseMs) return { ...state, polled };
   return { reported: lasting, reportedAtMs: nowMs, polled };

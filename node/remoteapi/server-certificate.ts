@@ -107,7 +107,8 @@ function isWildcard(name: string): boolean {
 function readFiles(files: CertificateFiles): SecureContextOptions {
   try {
     const read = (path: string): string => decodeText(readFileSync(path)).trim();
-    const [cert, key] = [read(files.cert), read(files.key)];
+    const cert = read(files.cert);
+    const key = read(files.key);
     createSecureContext({ cert, key });
     if (cert === '' || key === '') throw new Error('a file is empty');
     // OpenSSL accepts a key of another type than the certificate's, and then fails every handshake.

@@ -216,10 +216,8 @@ function readService(entry: protobuf.Service, context: Context): SchemaService {
 }
 
 function readMethod(method: protobuf.Method, context: Context): SchemaMethod {
-  const [takesStream, givesStream] = [
-    method.requestStream === true,
-    method.responseStream === true,
-  ];
+  const takesStream = method.requestStream === true;
+  const givesStream = method.responseStream === true;
   if (takesStream && !givesStream) {
     throw new Error(`${method.parent?.name}.${method.name}: streams of requests are not supported`);
   }

@@ -45,7 +45,8 @@ export class Channels {
     const reader = new FrameReader(this.#connection);
     for (;;) {
       const header = new DataView((await reader.payload(headerBytes)).buffer);
-      const [number, length] = [header.getUint32(0), header.getUint32(4)];
+      const number = header.getUint32(0);
+      const length = header.getUint32(4);
       if (length === 0) this.#remove(number);
       else if (number > this.#lastNumber) accept?.(this.#add(number));
       for (let missing = length; missing > 0;) {

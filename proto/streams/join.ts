@@ -16,7 +16,8 @@ export async function joinStreams(a: ByteStream, b: ByteStream): Promise<unknown
       failure ??= error;
     }
   };
-  const [forth, back] = [copy(a, b), copy(b, a)];
+  const forth = copy(a, b);
+  const back = copy(b, a);
   await Promise.race([
     Promise.all([forth, back]),
     forth.then(() => closed(a)),

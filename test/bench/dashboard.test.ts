@@ -35,7 +35,8 @@ test('the overview of a large cluster', async () => {
   await submitToken(page, token.Token);
   await page.getByRole('heading', { name: 'Overview' }).waitFor();
   await page.addInitScript(stopwatch);
-  const [shownMs, summaryMs]: number[][] = [[], []];
+  const shownMs: number[] = [];
+  const summaryMs: number[] = [];
   for (let round = 0; round < rounds; round++) {
     await page.reload();
     shownMs.push(Math.round(await page.evaluate<number>('shownMs')));

@@ -24,7 +24,9 @@ test('a floating address after a power loss', { timeout: 300_000 }, async () => 
   await answeredAtMs();
   const holders = await holdersOf(bed.hosts, address);
   expect(holders).toHaveLength(1);
-  const [holder, [load = 0], startMs] = [holders[0] as Host, loadavg(), Date.now()];
+  const holder = holders[0] as Host;
+  const [load = 0] = loadavg();
+  const startMs = Date.now();
   await holder.cutOff();
   const [endMs] = await Promise.all([answeredAtMs(), cutPower(holder)]);
   const others = bed.hosts.filter((host) => host !== holder);

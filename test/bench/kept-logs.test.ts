@@ -21,9 +21,10 @@ const wanted = 'connection refused';
 /** An access log. One line in 50 is not ASCII, and one in 20,000 matches. */
 function* logOf(task: number, written: (text: string) => void) {
   const random = seededRandom(task + 1);
-  for (let [bytes, row] = [0, 0]; bytes < taskBytes;) {
+  for (let bytes = 0, row = 0; bytes < taskBytes;) {
     const texts = Array.from({ length: 500 }, () => {
-      const [id, number] = [random.u32().toString(16), random.u32()];
+      const id = random.u32().toString(16);
+      const number = random.u32();
       const end =
         ++row % 20_000 === 0 ? 'Connection refused' : row % 50 === 0 ? 'Zoë → cart' : 'ok';
       return `INFO 10.0.${number % 256}.${number % 251} GET /api/orders/${number % 99_991} 200 request=${id} took=${number % 977}ms "Mozilla/5.0 (X11; Linux)" ${end}\n`;
@@ -65,7 +66,11 @@ test('a search of the kept logs', async () => {
     times.push(Math.round(performance.now() - startMs));
     return result;
   };
-  const [before, own, baseline, pings, peaks] = [await megabytes(), [], [], [], []];
+  const before = await megabytes();
+  const own = [];
+  const baseline = [];
+  const pings = [];
+  const peaks = [];
   for (let round = 0; round < rounds; round++) {
     const grep = () =>
       execFileSync('zstdgrep', ['-i', '-F', wanted, join(daemon.directory, 'plain.zst')], {

@@ -62,7 +62,8 @@ async function medianEdit(title: string, deploy: () => Promise<Marks>): Promise<
 
 /** @param filled the end of other work, which may overlap the first start */
 async function timeCompose({ variant, cluster, edits, compose }: Run, filled: Promise<void>) {
-  const [host, ports] = [cluster.builder, cluster.path('ports.yaml')];
+  const host = cluster.builder;
+  const ports = cluster.path('ports.yaml');
   await writeFile(ports, 'services: { web: { ports: ["8080-8081:80"] } }');
   const command = ['docker-compose', '-p', 'by-compose', ...edits.files, '-f', ports];
   const [started] = await Promise.all([cluster.run(...command, 'up', '-d', '--build'), filled]);
@@ -91,7 +92,8 @@ async function timeShoal(run: Run, name: string, way: Way): Promise<void> {
   };
   const addSent = (what: string, { all }: Marks, percent: number) => {
     if (way.host !== cluster.builder) return;
-    const [sent, { megabytes }] = [all['sent laptop'], libraries];
+    const sent = all['sent laptop'];
+    const { megabytes } = libraries;
     const note = `${sent.toFixed(2)} MB for a layer of ${megabytes} MB`;
     summary.add(`${name}, sent for ${what}`, (100 * sent) / megabytes, percent, '%', note);
   };

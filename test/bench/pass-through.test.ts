@@ -104,7 +104,8 @@ async function compare(
   const costs: number[][] = sides.map(() => []);
   for (let round = 0; round <= rounds; round += 1) {
     for (const [index, { path, pid }] of sides.entries()) {
-      const [started, cpuBefore] = [performance.now(), await cpuOf(pid)];
+      const started = performance.now();
+      const cpuBefore = await cpuOf(pid);
       const rate = await measure(path);
       const seconds = (performance.now() - started) / 1000;
       // The first round only warms up the contenders.

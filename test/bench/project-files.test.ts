@@ -36,7 +36,8 @@ test('the first copy against cp -a and a sync', async () => {
   const { entries } = treeOf(files);
   const times = { cp: [], ro: [], rw: [] };
   for (const version of isFull ? '123' : '1') {
-    const [source, directory] = [{ version, load: async () => entries }, `${root}/${version}/data`];
+    const source = { version, load: async () => entries };
+    const directory = `${root}/${version}/data`;
     fs.mkdirSync(directory, { recursive: true });
     times.ro.push(await timed(() => host.cached(source, signal)));
     times.rw.push(await timed(() => host.updateCopy({ directory }, source, signal)));
@@ -76,7 +77,8 @@ test.for(isFull ? [20_000] : [])(
   { timeout: 600_000 },
   async () => {
     using scratch = fs.mkdtempDisposableSync(join(tmpdir(), 'shoal-files-'));
-    const [shoal, project] = [await installClient(scratch.path), join(scratch.path, 'project')];
+    const shoal = await installClient(scratch.path);
+    const project = join(scratch.path, 'project');
     await using bed = await Testbed.start({ hosts: 2, withDaemons: false });
     const [manager, worker] = bed.hosts;
     for (const host of bed.hosts) {
@@ -110,7 +112,9 @@ test.for(isFull ? [20_000] : [])(
         };
         write('compose.yaml', JSON.stringify({ name: mode, services: { web } }));
         write(`src/${edited}`, mode + text);
-        const [old, before, startMs] = [await running(), countsOf(bed.hosts), Date.now()];
+        const old = await running();
+        const before = countsOf(bed.hosts);
+        const startMs = Date.now();
         const command = ['env', '-C', project, shoal, 'deploy', '--yes', '--no-checkpoint'];
         outputOf(await runCommand(command, { SHOAL_HOST: `unix://${manager.node.socketPath}` }));
         const [stored, written, sent] = countsOf(bed.hosts).map((count, index) =>
@@ -125,7 +129,8 @@ test.for(isFull ? [20_000] : [])(
         return old === '' ? 0 : upMs - (await timeOf(old, 'FinishedAt'));
       };
       await deploy('first deploy', '1');
-      const [restartMs, editMs] = [await deploy('restart', '1'), await deploy('edit', '22')];
+      const restartMs = await deploy('restart', '1');
+      const editMs = await deploy('edit', '22');
       process.stdout.write(
         `down, ${mode}: ${editMs} ms for an edit, ${restartMs} ms for a restart; target ${restartMs + 2000} ms\n`,
       );

@@ -19,7 +19,8 @@ const rounds = isFull ? 3 : 1;
 
 test('shoal push against save and load', { timeout: 240_000 }, async () => {
   await using bed = await Testbed.start({ hosts: 2 });
-  const [from, to] = [bed.host(1), bed.host(2)];
+  const from = bed.host(1);
+  const to = bed.host(2);
   await Swarm.form(shoalSwarm, [from], [to]);
   const directory = await mkdtemp(join(tmpdir(), 'shoal-push-'));
   const container = outputOf(await from.dockerOfEngine('create', bed.image));
@@ -37,7 +38,8 @@ test('shoal push against save and load', { timeout: 240_000 }, async () => {
     return tookMs;
   };
   const pipe = ['sh', '-c', 'docker -H "unix://$0" save large:1 | docker -H "unix://$1" load'];
-  const [engineMs, pushMs] = [[], []];
+  const engineMs = [];
+  const pushMs = [];
   for (let round = 0; round < rounds; round += 1) {
     const sockets = [from.engine.socketPath, to.engine.socketPath];
     engineMs.push(await timed(() => runCommand([...pipe, ...sockets], {})));

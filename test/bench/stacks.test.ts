@@ -23,7 +23,9 @@ const snapshots = process.env['SHOAL_BENCH_SNAPSHOTS'];
 const fillingRounds = 24;
 /** The timeline frees its evicted lines in batches of about 4 MiB. */
 const growthMebibytesMax = 5;
-const [stacks, previews, clients] = [50, 10, 16];
+const stacks = 50;
+const previews = 10;
+const clients = 16;
 
 /** Runs the client in this process, because starting it would cost more than a release. */
 async function shoal(host: Host, ...args: readonly string[]): Promise<void> {

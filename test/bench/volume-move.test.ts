@@ -45,10 +45,8 @@ function timeOf(host: Host, state: 'running' | 'exited'): Promise<number> {
 
 /** Copies `directory` with rsync's own daemon, which neither encrypts nor relays, and flushes the copy. Returns the time. */
 async function coldCopyMs(from: Host, to: Host, directory: string): Promise<number> {
-  const [target, config] = [
-    join(to.node.directory, 'cold'),
-    join(to.node.directory, 'rsyncd.conf'),
-  ];
+  const target = join(to.node.directory, 'cold');
+  const config = join(to.node.directory, 'rsyncd.conf');
   await sh(to, 'mkdir "$0"', target);
   // A reverse lookup would add the resolver's timeout to the baseline.
   await writeFile(
@@ -109,7 +107,8 @@ test('shoal volume move against rsync', { timeout: 400_000 }, async () => {
     host.node.program = program;
     await host.startDaemon({ '--log-level': 'info' });
   }
-  let [from, to] = [manager, bed.host(2)];
+  let from = manager;
+  let to = bed.host(2);
   await Swarm.form(shoalSwarm, [from], [to]);
   await Promise.all(bed.hosts.map(({ engine }) => loadBusyboxImage(engine.socketPath)));
   outputOf(await from.dockerOfEngine('volume', 'create', 'data'));

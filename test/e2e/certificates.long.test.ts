@@ -49,7 +49,8 @@ test('docker swarm ca --rotate leaves the containers running', async () => {
   await eventually('three containers run', async () =>
     (await running()).length === 3 ? true : undefined,
   );
-  const [containers, root] = [await running(), await host.mustDocker('swarm', 'ca')];
+  const containers = await running();
+  const root = await host.mustDocker('swarm', 'ca');
   const token = await host.mustDocker('swarm', 'join-token', '-q', 'worker');
   const progress = await host.mustDocker('swarm', 'ca', '--rotate');
   const newRoot = await host.mustDocker('swarm', 'ca');

@@ -211,10 +211,8 @@ test("a task on an internal network resolves only its names, with the engine's n
 });
 
 test("a task's own resolv.conf stays, and 127.0.0.11 works in it", async () => {
-  const [path, text] = [
-    join(manager.node.directory, 'own.conf'),
-    'nameserver 127.0.0.11\noptions ndots:3',
-  ];
+  const path = join(manager.node.directory, 'own.conf');
+  const text = 'nameserver 127.0.0.11\noptions ndots:3';
   await writeFile(path, text);
   await docker(manager, `config create resolver ${path}`);
   const ways = [

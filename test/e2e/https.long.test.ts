@@ -91,7 +91,8 @@ test('a route with tls=auto waits for a CA, then answers over HTTPS on every nod
 test('a rolling update under HTTP/2 load fails no request', async () => {
   const entry = cluster.bed.host(1);
   await until('all tasks serve', async () => (await get(entry, '/shoal/routes/shop')).Tasks === 4);
-  const [results, replicas] = [new Set<string>(), new Set<string>()];
+  const results = new Set<string>();
+  const replicas = new Set<string>();
   const state = { isUpdating: true };
   const load = async (node: Host) => {
     const batch = [
@@ -131,7 +132,8 @@ test('the next leader completes the order of a leader that dies', async () => {
   const challenges = async () =>
     (await leader.api('GET', '/shoal/timeline?limit=1000')).text.split('the ACME challenge for ')
       .length;
-  const [challengesBefore, ordersBefore] = [await challenges(), pebble.orders];
+  const challengesBefore = await challenges();
+  const ordersBefore = pebble.orders;
   // The order waits for the paused worker to confirm the challenge.
   bed.host(4).pause();
   await leader.api('POST', `/services/shop/update?version=${Version.Index}`, Spec);
@@ -193,7 +195,8 @@ describe('with a DNS provider', () => {
 
 test("a secret's key is on no disk, and outlives the daemon or the proxy", async () => {
   const { bed } = cluster;
-  const [manager, worker] = [bed.host(1), bed.host(4)];
+  const manager = bed.host(1);
+  const worker = bed.host(4);
   const { chainPem, keyPem } = await selfSignedPem(['own.test']);
   const rootFile = await saved('own.pem', chainPem);
   await manager.mustDocker('secret', 'create', 'half', rootFile);

@@ -219,7 +219,8 @@ test.for([
 ] as const)(
   'a %s store that exports %s sends the changes of a shared layer once, through any manager',
   async ([, , client, network]) => {
-    const [name, large] = [`delta${client}${network}`, randomBytes(8e6)];
+    const name = `delta${client}${network}`;
+    const large = randomBytes(8e6);
     const write = (file, content) => fs.writeFile(join(directory, name, file), content);
     await fs.mkdir(join(directory, name, 'app'), { recursive: true });
     const service = (target) =>
@@ -331,7 +332,8 @@ test('both stores get a needed image back from their archives after a prune', as
 });
 
 test('the containerd store gets no damaged layer, however often its archive is damaged', async () => {
-  const [manager, folder] = [bed.host(1), `${bed.host(1).node.dataRoot}/worker/images`];
+  const manager = bed.host(1);
+  const folder = `${bed.host(1).node.dataRoot}/worker/images`;
   const id = outputOf(await shoal(3, 1, ['push', 'shop31:1'])).slice(-64);
   const create = ['service', 'create', '-d', '--name=idle', '--constraint=node.hostname==n1'];
   await manager.mustDocker(...create, '--replicas=0', 'shop31:1');

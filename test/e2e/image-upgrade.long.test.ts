@@ -22,7 +22,8 @@ describe.for(['0.3.0', '0.5.0', '0.6.0'])('from %s', (from) => {
     };
     /** Pushes a new image of the third host's engine through the first host. */
     const push = async () => {
-      const [name, own] = [`app${ids.length}`, hosts[2]];
+      const name = `app${ids.length}`;
+      const own = hosts[2];
       const container = outputOf(await own.dockerOfEngine('create', image));
       outputOf(await own.dockerOfEngine('cp', import.meta.filename, `${container}:/${name}`));
       outputOf(await own.dockerOfEngine('commit', container, name));

@@ -115,7 +115,8 @@ describe('the Debian package', () => {
   });
 
   test('an upgrade keeps the container and the proxy, and a mount of the socket directory works again', async () => {
-    const [containers, proxy] = [await host.containers(), await host.node.proxyPid()];
+    const containers = await host.containers();
+    const proxy = await host.node.proxyPid();
     await dpkg('--install', sources.deb);
     expect(await readlink(`/proc/${proxy}/exe`)).toContain('(deleted)');
     expect(await host.stop()).toBe(0);

@@ -233,7 +233,9 @@ describe('a manager that lost', () => {
   });
 
   test('its log in a swap with another says so, and what helps', { timeout }, async () => {
-    const [one, other, via] = [bed.host(2), bed.host(3), bed.host(1)];
+    const one = bed.host(2);
+    const other = bed.host(3);
+    const via = bed.host(1);
     const ids = [await idOf(one), await idOf(other)];
     const before = await life.running();
     await Promise.all([one.stop(), other.stop()]);

@@ -231,7 +231,8 @@ test('a damaged log is shown and left as it is, what runs goes on, and one can l
 test('a log whose identity is missing is kept and shown, and serves again with the identity', async () => {
   await node.end('SIGTERM');
   const before = await node.containers();
-  const [folder, aside] = [join(node.dataRoot, 'node'), join(node.directory, 'node')];
+  const folder = join(node.dataRoot, 'node');
+  const aside = join(node.directory, 'node');
   const segments = await readdir(join(node.dataRoot, 'raft', 'wal'));
   await rename(folder, aside);
   await node.start();

@@ -24,7 +24,8 @@ let bed: Servers;
 
 /** Builds the previous release's package. @returns its path on the servers */
 async function buildOldPackage(): Promise<string> {
-  const [sources, directory] = [join(bed.home, 'old'), join(bed.share, 'old')];
+  const sources = join(bed.home, 'old');
+  const directory = join(bed.share, 'old');
   await mkdir(sources);
   const build = [
     unpackRelease(releases[0], sources),

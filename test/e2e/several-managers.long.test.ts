@@ -137,7 +137,9 @@ describe('every manager', () => {
   });
 
   test('takes changes, and shows what was changed through another one at once', async () => {
-    const [first, second, third] = [bed.host(1), bed.host(2), bed.host(3)];
+    const first = bed.host(1);
+    const second = bed.host(2);
+    const third = bed.host(3);
     await life.createWeb(third, '-p', '8080:80');
     expect(
       await swarm.must(second, 'service', 'inspect', 'web', '--format', '{{.Spec.Name}}'),
@@ -293,7 +295,8 @@ test(
   'a manager that is demoted works on as a worker, and a node that has left is removed',
   { timeout: 3 * minuteMs },
   async () => {
-    const [first, second] = [bed.host(1), bed.host(2)];
+    const first = bed.host(1);
+    const second = bed.host(2);
     await swarm.must(first, 'node', 'demote', 'n2');
     await eventually('n2 is a worker', async () => {
       const nodes = await swarm.nodes(first);
@@ -327,7 +330,9 @@ test(
 );
 
 test('one manager of a lost quorum goes on alone', { timeout: 3 * minuteMs }, async () => {
-  const [first, second, third] = [bed.host(1), bed.host(2), bed.host(3)];
+  const first = bed.host(1);
+  const second = bed.host(2);
+  const third = bed.host(3);
   await Promise.all([second.kill(), third.kill()]);
   const lost = await swarm.docker(first, 'service', 'ls');
   expect(lost.stderr).toContain('The swarm does not have a leader');

@@ -142,7 +142,8 @@ describe('on small disks', { timeout: 2_400_000 }, () => {
   });
 
   test.for([1, 2])('status names the volume that fills n%i, and no data goes', async (number) => {
-    const [db, host] = [`db${number}`, bed.host(number)];
+    const db = `db${number}`;
+    const host = bed.host(number);
     const sum = await inService(db, 'busybox md5sum /data/table');
     const fill = async () => {
       await inService(db, 'busybox cat /dev/zero >> /data/grown; true');

@@ -280,7 +280,8 @@ function homeSteps(): void {
 
 function overlayStep(): void {
   test('a service reads a secret and reaches another node by name on an overlay network', async () => {
-    const [manager, worker] = [bed.host(1), bed.host(4)];
+    const manager = bed.host(1);
+    const worker = bed.host(4);
     await loadBusyboxImage(worker.engine.socketPath);
     await manager.mustDocker('network', 'create', '-d', 'overlay', 'back');
     const on = (host: Host): string[] => [
@@ -314,7 +315,8 @@ function overlayStep(): void {
 
 function oldManagerStep(): void {
   test('an old node cannot join as a manager, and the cluster goes on', async () => {
-    const [manager, old] = [bed.host(1), bed.host(4)];
+    const manager = bed.host(1);
+    const old = bed.host(4);
     await old.wipe();
     old.node.program = oldProgram();
     await old.startDaemon();
@@ -392,11 +394,9 @@ async function expectResolved(host: Host, ...names: readonly string[]): Promise<
 
 /** Restarts the daemon as this version. Only a proxy of another protocol is replaced; the containers and their ingress bridge must stay. */
 async function upgrade(host: Host): Promise<void> {
-  const [proxy, bridge, fromMs] = [
-    await host.node.proxyPid(),
-    await ingressBridge(host),
-    Date.now(),
-  ];
+  const proxy = await host.node.proxyPid();
+  const bridge = await ingressBridge(host);
+  const fromMs = Date.now();
   host.node.program = shoalProgram;
   await restart(host);
   if (isProxyReplaced) {

@@ -103,7 +103,8 @@ test('imports and exports have the owners that containers see', { timeout: 120_0
     chown 70000 files/own
     shoal volume import --overwrite notes files 2>&1 | grep -o 'does not map the uid 70000'`,
   );
-  const [inside, outside] = ['0:0\n7:8', '0/0 ./ 0/0 ./new 0/0 ./root 7/8 ./own'];
+  const inside = '0:0\n7:8';
+  const outside = '0/0 ./ 0/0 ./new 0/0 ./root 7/8 ./own';
   expect(outputOf(result)).toBe(
     [inside, outside, outside, inside, 'does not map the uid 70000'].join('\n'),
   );

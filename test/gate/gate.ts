@@ -87,7 +87,8 @@ function elapsedMs(rows: readonly Pick<Entry, 'startedAt' | 'seconds'>[]): numbe
       Date.parse(startedAt) + seconds * 1000,
     ])
     .toSorted(([a], [b]) => a - b);
-  let [totalMs, lastMs] = [0, 0];
+  let totalMs = 0;
+  let lastMs = 0;
   for (const [startMs, endMs] of periods) {
     totalMs += Math.max(0, endMs - Math.max(startMs, lastMs));
     lastMs = Math.max(lastMs, endMs);

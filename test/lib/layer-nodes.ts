@@ -38,7 +38,9 @@ export async function imageOf(...contents) {
 }
 
 function fakeEngine() {
-  const [images, exported, loaded] = [new Map(), [], []];
+  const images = new Map();
+  const exported = [];
+  const loaded = [];
   const content = (layer) =>
     [...images.values()].map((one) => one.contents[one.layers.indexOf(layer)]).find(Boolean);
   return {
@@ -59,7 +61,8 @@ function fakeEngine() {
       return config;
     },
     load: async (archive) => {
-      const [{ reader }, entries] = [readerOf(archive), new Map()];
+      const { reader } = readerOf(archive);
+      const entries = new Map();
       for (let entry = await reader.header(); entry; entry = await reader.header()) {
         loaded.push(entry.name);
         const bytes = Buffer.from(await reader.whole(padded(entry.size))).subarray(0, entry.size);
@@ -103,7 +106,9 @@ function connect(handler, request, wire) {
 
 /** A node that fetches from `holder`. */
 export function node(holder?, disk = newDisk()) {
-  const [engine, wire, state] = [fakeEngine(), { bytes: 0, cutAt: 0 }, { nowMs: 0, free: 50e9 }];
+  const engine = fakeEngine();
+  const wire = { bytes: 0, cutAt: 0 };
+  const state = { nowMs: 0, free: 50e9 };
   const clock = { nowMs: () => state.nowMs, sleep };
   const archives = new ImageArchiveFiles(disk, '/images');
   const unary = async () => ({ sizeBytes: 2e6, holders: [{ hostname: 'n1' }] });

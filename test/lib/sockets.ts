@@ -9,7 +9,8 @@ import {
 import { once } from 'node:events';
 
 /** The ports above Linux's default ephemeral range, which the kernel gives to no socket by itself. */
-const [firstPort, lastPort] = [61_000, 65_000];
+const firstPort = 61_000;
+const lastPort = 65_000;
 
 /**
  * Reserves a TCP port until this process ends, so that it stays free while a server starts or restarts. The reservation is an abstract

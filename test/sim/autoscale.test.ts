@@ -41,7 +41,8 @@ async function countsUnder(world: World, meters: readonly TrafficMeter[], load: 
   const random = world.random.fork('load');
   const [{ id, current }] = world.manager.view.services();
   const counts: number[] = [];
-  let [due, leader] = [0, world.leader];
+  let due = 0;
+  let { leader } = world;
   for (let second = 0; second < 70; second += stepMs / 1000) {
     for (due += (load(second, random) * stepMs) / 1000; due >= 1; due -= 1)
       meters[random.below(meters.length)].counter(id, current.version).answered(200, 1);

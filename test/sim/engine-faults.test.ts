@@ -34,7 +34,8 @@ async function deployed(world: World, services: object) {
   await world.sleep(10_000);
   await shoal('deploy shop');
   await world.sleep(40_000);
-  const [node, first] = [host(), running()];
+  const node = host();
+  const first = running();
   const refuse = (applies: (id: string) => boolean) => {
     node.engine.vetoes.add((call, id) =>
       call === 'start' && applies(id) ? engineFailure(500, 'already exists') : undefined,

@@ -36,7 +36,8 @@ function complaints(message, healthyAtMs) {
     rules.endOfSet();
   };
   const status = { updateState: UpdateState.updating, specVersion: 5, failedSlots: [], message };
-  const [db, api] = [service('db', []), service('api', [['shoal.depends-on', 'db']], status)];
+  const db = service('db', []);
+  const api = service('api', [['shoal.depends-on', 'db']], status);
   commit(Table.nodes, 0, { id: 'n1', status: { state: NodeState.nodeReady } });
   commit(Table.services, 0, db, api);
   if (healthyAtMs !== undefined)

@@ -30,7 +30,8 @@ async function failRelease(world: World, when: (release) => boolean, isStopped: 
     for (let left = 6000; left > 0 && !holds(); left -= 1) await world.sleep(50);
     expect(holds()).toBeTruthy();
   };
-  const [versions, started] = [new Map(), []];
+  const versions = new Map();
+  const started = [];
   const publish = (version: string) => {
     world.registry.publish('store:1', undefined, `Redis ${version}`);
     versions.set(`store:1@${world.registry.find('store:1').digest}`, version);

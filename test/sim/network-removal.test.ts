@@ -15,7 +15,8 @@ test('either the removal is refused, or the container ends up outside the networ
     seed: 1,
     options: { ...calmOptions(1), ...shape, linkMs: 10, engineCallMs: 10 },
     script: async (world) => {
-      const [http, node] = [new HttpClient(world, 'user'), world.nodes[1]];
+      const http = new HttpClient(world, 'user');
+      const node = world.nodes[1];
       for (const delayMs of [-1000, 0, 20, 40, 60, 100, 5000]) {
         const Name = `net${delayMs}`;
         await http.ask('POST', '/networks/create', { Name, Driver: 'overlay', Attachable: true });

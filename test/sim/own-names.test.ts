@@ -51,7 +51,8 @@ function watchAnswers(world: World, seen: Set<string>): void {
 }
 
 async function script(world: World, endpoint_mode: string): Promise<void> {
-  const [api, seen] = [new SimApi(world), new Set<string>()];
+  const api = new SimApi(world);
+  const seen = new Set<string>();
   /** Returns whether the command has succeeded, and the answers until 5 s after it. */
   const shoal = async (line: string, services = {}) => {
     seen.clear();

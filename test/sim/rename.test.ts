@@ -17,7 +17,8 @@ const site = (VERSION: number, DEFECT = '') => ({
 });
 
 async function script(world: World): Promise<void> {
-  const [api, visitor] = [new SimApi(world), new Visitor(world)];
+  const api = new SimApi(world);
+  const visitor = new Visitor(world);
   /** Returns whether the command has succeeded, and the distinct pages or statuses that visitors got. */
   const shoal = async (line: string, services = {}) => {
     const seen = new Set<string>();

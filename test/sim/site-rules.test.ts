@@ -17,7 +17,8 @@ const site = (VERSION: number, keys = {}, DEFECT = '') => ({
 });
 
 function toolsOf(world: World) {
-  const [api, visitor] = [new SimApi(world), new Visitor(world)];
+  const api = new SimApi(world);
+  const visitor = new Visitor(world);
   const shoal = async (line: string, services = {}) =>
     (
       await runShoal(world, api, line.split(' '), {

@@ -47,7 +47,8 @@ test.each([
       TaskTemplate: { ContainerSpec: { Image: 'done:1' } },
     });
     await world.sleep(10_000);
-    const [nodes, before] = [victims[who](world), tasks()];
+    const nodes = victims[who](world);
+    const before = tasks();
     for (const offMs of [hours * 3_600_000, 0]) {
       for (const node of nodes) node.skewMs = offMs;
       await world.sleep(15_000);

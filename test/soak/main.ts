@@ -21,7 +21,8 @@ for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interrupted.abo
 
 /** @throws with the walk's violations */
 async function walkAtLifeSize(logFolder: string): Promise<void> {
-  const [seed, log] = [Number(values.seed), join(logFolder, 'walks.log')];
+  const seed = Number(values.seed);
+  const log = join(logFolder, 'walks.log');
   console.log(`writing to ${logFolder}`);
   console.log(`replay: npm run soak -- --life-size --seed ${seed} --steps ${steps}`);
   await mkdir(logFolder, { recursive: true });

@@ -47,7 +47,8 @@ export async function sampleNode(host: Host, folder: string): Promise<Sample['va
     images: await count(`${docker} images -a --format '{{.ID}} {{.Repository}}:{{.Tag}}'`),
     volumes: await count(`${docker} volume ls -q`),
   };
-  const [daemon, proxy] = [await inspect(host, node.pid), await inspect(host, proxyPid)];
+  const daemon = await inspect(host, node.pid);
+  const proxy = await inspect(host, proxyPid);
   const values = { ...counts, 'daemon heap, MiB': daemon.main, 'proxy heap, MiB': proxy.main };
   if (raftSize === 0) return values;
   const tables = [...(await metricsOf(host))].filter(([name]) =>

@@ -77,7 +77,7 @@ const dataRules = ['volumes', 'standby', 'backups', 'logs'].map((name) => `manag
 const rules = ['manager/store', ...specs, ...dataRules];
 const model = [...rules, 'manager/operations', 'manager/lifecycle', 'manager/traffic'];
 /** The pure code of a feature's subfolder, which may ask the deciders. */
-const subjectRules = [...['stacks', 'images', 'backups'].map((name) => `manager/${name}/*/rules`)];
+const subjectRules = ['stacks', 'images', 'backups'].map((name) => `manager/${name}/*/rules`);
 const reports = [
   'manager/reports/explain',
   'manager/reports/timeline',

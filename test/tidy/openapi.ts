@@ -126,7 +126,8 @@ export function stackRoleOf(key: string, role: string): string {
 export function apiReference(): Record<string, string> {
   const api = new API({ cwd: root });
   using _ = { [Symbol.dispose]: () => api.close() };
-  const [config, file] = [join(root, 'tsconfig/pure.json'), 'proto/http/shoal-routes.ts'];
+  const config = join(root, 'tsconfig/pure.json');
+  const file = 'proto/http/shoal-routes.ts';
   const { checker } = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
   const table = checker.getTypeAtPosition(
     join(root, file),
@@ -155,7 +156,8 @@ export function apiReference(): Record<string, string> {
 
 function operation(schemas: Schemas, path: string, { status = 200 }: ShoalRoute, types: Type) {
   const input = schemas.member(types, 'input');
-  const [query, body] = [schemas.member(input, 'query'), schemas.member(input, 'body')];
+  const query = schemas.member(input, 'query');
+  const body = schemas.member(input, 'body');
   const { properties = {}, required = [] } = query ? schemas.object(query) : {};
   const content = status === 204 ? undefined : schemas.content(schemas.member(types, 'response'));
   const inPath = { in: 'path', required: true, schema: { type: 'string' } };

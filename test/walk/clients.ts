@@ -114,7 +114,8 @@ export class StackClients {
 
   async #note(role: Role, hasServed: boolean): Promise<void> {
     const { cluster, stack, explain } = this.#parts;
-    const [watch, nowMs] = [this.#watches[role], cluster.nowMs()];
+    const watch = this.#watches[role];
+    const nowMs = cluster.nowMs();
     if (hasServed && role === 'db' && nowMs - watch.servedAtMs > gapMs)
       this.#gaps.push({ fromMs: watch.servedAtMs, toMs: nowMs });
     if (hasServed) watch.servedAtMs = nowMs;

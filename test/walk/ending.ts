@@ -51,7 +51,8 @@ export async function endWalk(
 
 /** Checks invariant C8. Returns true if the stack serves. */
 async function repair(cluster: WalkCluster, user: User): Promise<boolean> {
-  const [change, beganMs] = [{ stack: production, flags: ['--prune'] }, cluster.nowMs()];
+  const change = { stack: production, flags: ['--prune'] };
+  const beganMs = cluster.nowMs();
   for (let round = 1; round <= 3; round += 1) {
     if (round > 1) await followRemedies(cluster, user);
     const { project } = user;

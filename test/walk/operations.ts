@@ -65,7 +65,8 @@ export class Operations {
     const detail = `${kind} of ${id}: ${text}`;
     if (this.#judged.has(detail)) return;
     this.#judged.add(detail);
-    const [cluster, activity] = [this.#cluster, this.#activity()];
+    const cluster = this.#cluster;
+    const activity = this.#activity();
     const faults = cluster.faultsSince(activity.sinceMs - aftermathMs);
     const { isNoisy, nodeNames: nodes } = cluster;
     const all = { ...activity, kind, text, faults, nodes, isNoisy, ...facts };

@@ -203,7 +203,8 @@ function drawAction(draw: Draw, version: number, forecast: Forecast): Action {
     isAny ? [...new Set(kinds)] : kinds.filter((one) => forecast.applies(one)),
   );
   if (kind === 'deploy' || kind === 'preview') {
-    const [first, second] = [drawEdit(draw, version), drawEdit(draw, version)];
+    const first = drawEdit(draw, version);
+    const second = drawEdit(draw, version);
     const newSite = { change: { web: { version } } };
     const edits = [pick(random, [{}, newSite, newSite, second]), first];
     return {

@@ -108,7 +108,9 @@ export class User {
 
   /** Deploys the project. If the verdict advises it, a singleton stops first from then on. */
   async deploy({ stack, defect, flags, isStored }: Change, manner: Manner): Promise<Outcome> {
-    const [cluster, project, clients] = [this.#cluster, this.project, this.#clientsOf(stack)];
+    const cluster = this.#cluster;
+    const project = this.project;
+    const clients = this.#clientsOf(stack);
     const askedMs = cluster.nowMs();
     const specs = await specsOf(cluster, stack);
     const { rival } = manner;

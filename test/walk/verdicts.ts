@@ -96,7 +96,8 @@ async function checkServes(
     clients.lackedSchemaAtMs < beganMs - aftermathMs &&
     clients.hadDatabase(beganMs, Math.min(cluster.nowMs(), beganMs + probedMs));
   const hadWorked = (!project.db || hadData) && clients.hasServedSince('web', beganMs);
-  const [endedMs, wanted] = [cluster.nowMs(), `version ${project.web.version}`];
+  const endedMs = cluster.nowMs();
+  const wanted = `version ${project.web.version}`;
   // A scheduled backup may stop the database just now, which C14 bounds.
   const limitMs = serveMs + (!defect && project.db?.backupMode === 'stop' ? aftermathMs : 0);
   let page: string | undefined;
@@ -111,7 +112,8 @@ async function checkServes(
     if (page === wanted && (!project.db || clients.hasServedSince('db', endedMs)))
       return cluster.reached('a release succeeded and served');
   }
-  const [isGood, services] = [defect === undefined, servicesBehind(stack, 'web')];
+  const isGood = defect === undefined;
+  const services = servicesBehind(stack, 'web');
   const facts = {
     isGood,
     hadWorked,

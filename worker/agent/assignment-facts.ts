@@ -34,7 +34,8 @@ export function stopGraceMs(assignment: Assignment): number {
 
 /** See `LogKeeping.boundsVersion`. */
 export function withNewestKeeping(assignment: Assignment, known?: Assignment): Assignment {
-  const [was, is] = [known?.keepsLogs, assignment.keepsLogs];
+  const was = known?.keepsLogs;
+  const is = assignment.keepsLogs;
   return was && is && was.boundsVersion > is.boundsVersion
     ? { ...assignment, keepsLogs: was }
     : assignment;

@@ -175,7 +175,8 @@ export class EarlyChecks {
     for (const pauseMs of repeatPausesMs) {
       await clock.sleep(Math.max(pauseMs, gapMs), signal);
       await this.#untilResumed(signal);
-      const [pausedViews, before] = [this.#pausedViews, this.#result];
+      const pausedViews = this.#pausedViews;
+      const before = this.#result;
       const check = this.#check(taskId, signal);
       const isLate = (await errorOf(awaitWithin(limit, check), signal)) !== undefined;
       if (isLate && pausedViews === this.#pausedViews) this.#note(EarlyCheck.earlyFailing);

@@ -159,7 +159,8 @@ export class IngressPorts implements EndpointServer {
   /** A node that still serves something may be the last survivor, so it fails only once the managers show that its peers live. */
   #daemonHealth(): NodeHealth {
     const { clock, hasManager } = this.#parts;
-    const [isolation, nowMs] = [this.#isolation(), clock.nowMs()];
+    const isolation = this.#isolation();
+    const nowMs = clock.nowMs();
     this.#isolatedSinceMs =
       isolation !== 'none' && hasManager() ? (this.#isolatedSinceMs ?? nowMs) : undefined;
     if (this.#isDrained()) return NodeHealth.drained;

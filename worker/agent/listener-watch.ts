@@ -56,7 +56,9 @@ export class ListenerWatch implements ListenerReportsServer {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, failures } = this.#parts;
-    let [causes, changedAtMs, readAtMs] = ['', -Infinity, -Infinity];
+    let causes = '';
+    let changedAtMs = -Infinity;
+    let readAtMs = -Infinity;
     for (;;) {
       await clock.sleep(pollDelayMs(clock, eagerMs), signal);
       const nowMs = clock.nowMs();

@@ -100,7 +100,8 @@ export class ManagerWatch {
     const { clock } = this.#parts;
     try {
       for (let leftMs = patienceMs; leftMs > 0;) {
-        const [startMs, sleepMs] = [clock.nowMs(), Math.min(leftMs, stepMs)];
+        const startMs = clock.nowMs();
+        const sleepMs = Math.min(leftMs, stepMs);
         await clock.sleep(sleepMs, signal);
         leftMs = afterStall(leftMs - sleepMs, clock.nowMs() - startMs - sleepMs);
       }

@@ -28,7 +28,8 @@ export async function untilListening(
   const sinceMs = clock.nowMs();
   let last = { activity: '', atMs: sinceMs };
   for (;;) {
-    const [activity, atMs] = [sockets.activity?.(pid) ?? '', clock.nowMs()];
+    const activity = sockets.activity?.(pid) ?? '';
+    const atMs = clock.nowMs();
     if (activity === '' || activity !== last.activity || atMs - last.atMs >= quietMs) {
       last = { activity, atMs };
       if (isListening(checks, await sockets.listeners(pid))) return;

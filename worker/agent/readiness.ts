@@ -226,7 +226,8 @@ export class Readiness {
     assignment: Assignment,
     signal: AbortSignal,
   ): Promise<Obstacle> {
-    const [checks, address] = [assignment.readiness, ingressAddress(assignment)];
+    const checks = assignment.readiness;
+    const address = ingressAddress(assignment);
     if (checks?.probe === undefined || address === undefined || this.#hasRun) return noObstacle;
     const { clock } = this.#parts;
     const sentMs = clock.nowMs();

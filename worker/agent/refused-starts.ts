@@ -91,7 +91,8 @@ export class RefusedStarts {
       if (error.code !== 'engineRefused' && error.code !== 'notFound') throw error;
       const refusedMs = clock.nowMs() - (this.#refusedSinceMs ??= clock.nowMs());
       const remains = await processes?.remainsOf(assignment.taskId, signal);
-      const [data, [pid]] = [dataText(remains?.databases ?? []), remains?.pids ?? []];
+      const data = dataText(remains?.databases ?? []);
+      const [pid] = remains?.pids ?? [];
       if (data !== undefined) {
         const message = `the engine refuses to start the container ${status.containerId.slice(0, 12)}, which ${data}. Save the data with "docker cp" on the node, then replace the container with "shoal service update --force ${assignment.serviceName}". The engine says: ${error.message}`;
         this.#hold = { message, untilMs: clock.nowMs() + retryMs };

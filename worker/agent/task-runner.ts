@@ -637,7 +637,8 @@ export class TaskRunner {
   async #remove(container: ContainerView | undefined, signal: AbortSignal): Promise<void> {
     // The copy holds no permit, and is short unless the task is over, so that no start waits for it.
     const urgency = this.#isRemoved ? 'background' : 'hurried';
-    const [{ logKeeper }, { containerId, timestampMs }] = [this.#parts, this.#status];
+    const { logKeeper } = this.#parts;
+    const { containerId, timestampMs } = this.#status;
     if (container) await logKeeper?.keep(container.containerId, urgency, signal);
     else if (containerId) await logKeeper?.noteVanished(this.#assignment.taskId, timestampMs);
     const turn = await this.#parts.removals.take(signal);

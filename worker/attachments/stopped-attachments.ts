@@ -114,7 +114,9 @@ export class StoppedAttachments {
 
   /** Recomputes `stopped` from the engine's container list. @returns true when it has changed */
   #take(containers: readonly ContainerSummary[]): boolean {
-    const [used, stopped, containerIds] = [new Set<string>(), new Set<string>(), new Set<string>()];
+    const used = new Set<string>();
+    const stopped = new Set<string>();
+    const containerIds = new Set<string>();
     for (const [id, address] of this.#addresses) {
       const users = containers.filter((one) => Object.values(one.FixedAddresses).includes(address));
       if (users.length === 0 && !this.#used.has(id)) continue;

@@ -39,7 +39,8 @@ export async function runCheckJob(
   job: CheckJob,
   signal: AbortSignal,
 ): Promise<BackupResult> {
-  const [repository, checker] = [parts.repository(access), parts.checker(access)];
+  const repository = parts.repository(access);
+  const checker = parts.checker(access);
   if (job.kind === 'readData') {
     const { suspectFiles } = await checker.scan(job.value, signal);
     return newBackupResult({ suspectFiles: [...suspectFiles] });

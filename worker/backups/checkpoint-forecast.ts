@@ -26,7 +26,8 @@ export function tooSlowText(phase: Phase, ms: number, limits: PhaseMs): string {
 }
 
 function usualMs(all: readonly CopyEstimate[]): PhaseMs {
-  let [copy, pause] = [costMs.start, costMs.start];
+  let copy = costMs.start;
+  let pause = costMs.start;
   for (const { entries, changedBytes, missing, isClone } of all) {
     copy += missing.entries * costMs.copiedEntry;
     copy += isClone ? 0 : missing.sizeBytes * costMs.copiedByte;
@@ -49,7 +50,8 @@ export class CheckpointForecast {
 
   /** Names the phase whose estimate is hopeless. A plan asks the same as its release, because only an attempt corrects an estimate. */
   whyTooSlow(attempt: Attempt): string | undefined {
-    const [usual, slowness] = [usualMs(attempt.estimates), this.#slownessOf(attempt)];
+    const usual = usualMs(attempt.estimates);
+    const slowness = this.#slownessOf(attempt);
     for (const phase of ['pause', 'copy'] as const) {
       const ms = usual[phase] * slowness[phase];
       if (ms > hopelessFactor * attempt.limits[phase])
@@ -59,7 +61,8 @@ export class CheckpointForecast {
   }
 
   missed(attempt: Attempt, phase: Phase): void {
-    const [{ key, estimates, limits, nowMs }, before] = [attempt, this.#slownessOf(attempt)];
+    const { key, estimates, limits, nowMs } = attempt;
+    const before = this.#slownessOf(attempt);
     const seen = Math.max(before[phase], limits[phase] / usualMs(estimates)[phase]);
     const slowness = Math.min(miss.slownessMax, miss.factor * seen);
     this.#slowness.set(key, { ...before, [phase]: slowness, untilMs: nowMs + miss.keptMs });

@@ -112,8 +112,11 @@ export class Checkpoints {
     stream: ByteStream,
     signal: AbortSignal,
   ): Promise<{ pausedMs: number; unsaved: readonly (string | undefined)[] }> {
-    const [parts, { limits }] = [this.#parts, attempt];
-    let [pausedMs, rehearsedMs, hasCopied] = [0, 0, false];
+    const parts = this.#parts;
+    const { limits } = attempt;
+    let pausedMs = 0;
+    let rehearsedMs = 0;
+    let hasCopied = false;
     // The wait for room says nothing about the speed of copying.
     const askedMs = parts.clock.nowMs();
     let waitedMs = Infinity;
@@ -159,7 +162,8 @@ export class Checkpoints {
 
   #estimate(job: CheckpointJob, volume: HostVolume, signal: AbortSignal): Promise<CopyEstimate> {
     const { shadows, clock } = this.#parts;
-    const [sinceMs, entriesMax] = [clock.wallMs() - recentMs, entriesMaxFor(limitsOf(job))];
+    const sinceMs = clock.wallMs() - recentMs;
+    const entriesMax = entriesMaxFor(limitsOf(job));
     return shadows.estimate(volume, { sinceMs, entriesMax }, signal);
   }
 

@@ -35,7 +35,8 @@ export class CheckpointReclaimer implements Reclaimer {
   /** For the inventory. The leader acts on `isDiskLow`, so it is set only once a clean-up has not been enough. */
   async kept(): Promise<readonly CheckpointCopy[]> {
     const { shadows, room } = this.#parts;
-    const [copies, low] = [await shadows.kept(), new Array<string>()];
+    const copies = await shadows.kept();
+    const low = new Array<string>();
     for (const { path } of copies)
       if (excessOf(nothing, await room.spare('copy', path))) low.push(path);
     this.#low = low;

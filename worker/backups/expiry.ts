@@ -56,7 +56,8 @@ function keptByPeriod(snapshots: Snapshots, keep: KeepPolicy): Snapshots {
 
 /** The snapshots of the last 48 hours. The longest gap between two of them does not count: it may be a jump of the clock. */
 function recent(series: Snapshots): Snapshots {
-  let [sumMs, longestMs] = [0, 0];
+  let sumMs = 0;
+  let longestMs = 0;
   const tooOld = series.findLastIndex(({ timeMs }, index) => {
     const gapMs = Math.max(0, (series[index + 1]?.timeMs ?? timeMs) - timeMs);
     sumMs += gapMs;

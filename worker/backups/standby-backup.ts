@@ -36,7 +36,8 @@ export class StandbyBackup {
     signal: AbortSignal,
   ): Promise<BackupResult> {
     const { copies, checker } = this.#parts;
-    const [batches, source] = [this.#batches, job.standby];
+    const batches = this.#batches;
+    const source = job.standby;
     if (batches === undefined || source === undefined)
       throw new ShoalError('notImplemented', 'the node takes no snapshots of standbys');
     // After a promotion, the first task must not wait for this job, so it does not hold the volume's name.

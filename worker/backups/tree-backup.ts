@@ -106,7 +106,8 @@ export class TreeBackup {
     const early = recent && (await this.#tryShadow(recent, lastId));
     if (early !== undefined) return early;
 
-    const [sinceMs, startedMs] = [clock.wallMs() - timestampSlackMs, clock.nowMs()];
+    const sinceMs = clock.wallMs() - timestampSlackMs;
+    const startedMs = clock.nowMs();
     const parentId = (await this.#warmPass(lastId)) || lastId;
     // The volume may have become busy during the first pass.
     const survey = await shadows.survey(volume, sinceMs, signal);

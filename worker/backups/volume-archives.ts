@@ -119,7 +119,8 @@ export class VolumeArchives {
   async #packCopy(volume: HostVolume, write: Write, outer: AbortSignal): Promise<ExportNote> {
     const { shadows, writers } = this.#parts;
     if ((await writers.running([volume], outer)).length === 0) return {};
-    let [PausedMs, isSending] = [0, false];
+    let PausedMs = 0;
+    let isSending = false;
     try {
       await using shadow = await shadows.open(volume, outer);
       const signal = AbortSignal.any([outer, shadow.lost]);

@@ -169,10 +169,8 @@ export class VolumeRestore {
     signal: AbortSignal,
   ): Promise<void> {
     const { copies, files, shadows } = this.#parts;
-    const [{ sizeBytes }, source] = [
-      job,
-      { id: job.checkpointId, name: job.sourceName || job.name },
-    ];
+    const { sizeBytes } = job;
+    const source = { id: job.checkpointId, name: job.sourceName || job.name };
     const volume = existing ?? (await this.#create(job, signal));
     await this.#checkReplaceable(volume, job, signal);
     await files.discard(volume);

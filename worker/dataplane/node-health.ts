@@ -25,7 +25,8 @@ export function isolationOf(
   reaches: (endpoint: Endpoint) => boolean,
 ): Isolation {
   const lostPeers = new Set<string>();
-  let [hasOwnBackend, hasLostService] = [false, false];
+  let hasOwnBackend = false;
+  let hasLostService = false;
   for (const { endpoints } of sets) {
     const remote = endpoints.filter((endpoint) => endpoint.nodeId !== nodeId);
     if (remote.some(reaches)) return 'none';

@@ -32,7 +32,8 @@ export class OwnNames {
 
   /** @param set undefined if it was removed */
   replace(setId: string, set: EndpointSet | undefined, locals: Iterable<LocalTask>): void {
-    const [old, own] = [this.#bySet.get(setId), set && ownNameOf(set)];
+    const old = this.#bySet.get(setId);
+    const own = set && ownNameOf(set);
     this.#byName.remove(setId);
     this.#bySet.delete(setId);
     if (own !== undefined) {

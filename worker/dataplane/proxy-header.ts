@@ -20,8 +20,10 @@ export function proxyHeader(
   version: number,
   { client, server }: { readonly client: TcpEnd; readonly server: TcpEnd },
 ): Uint8Array | undefined {
-  const [source, destination] = [withoutZone(client.host), withoutZone(server.host)];
-  const [from, to] = [wordsOf(source), wordsOf(destination)];
+  const source = withoutZone(client.host);
+  const destination = withoutZone(server.host);
+  const from = wordsOf(source);
+  const to = wordsOf(destination);
   if (from === undefined || to?.length !== from.length) return undefined;
   const isIpv4 = from.length === 2;
   if (version === 1) {

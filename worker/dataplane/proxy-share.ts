@@ -62,7 +62,8 @@ export function proxyShare(
     return false;
   };
   const sets = all.map((set) => {
-    const [ports, endpoints] = [set.ports.filter(isFree), set.endpoints.filter(isKept)];
+    const ports = set.ports.filter(isFree);
+    const endpoints = set.endpoints.filter(isKept);
     return { ...set, ports, addressedPorts: set.addressedPorts.filter(isFree), endpoints };
   });
   let http = proxyRoutes(sets, routeSettings);

@@ -17,7 +17,8 @@ export function buildRoom(
   { room, store, clock }: { room: DiskOwner; store: ImageStore; clock: Clock },
   cache: BuildCache,
 ): BuildRoom {
-  let [hadBytes, tooFewBytes] = [0, 0];
+  let hadBytes = 0;
+  let tooFewBytes = 0;
   return async function* ({ ID, Phase, Bytes = 0, Inodes: inodes = 0 }, signal, freed) {
     if (Phase === 'load') {
       const wants = [{ path: await store.directory(signal), bytes: Bytes, inodes }];

@@ -231,7 +231,8 @@ export class DiskOwner implements DiskRoom {
   ): Promise<void> {
     const free = async (): Promise<number> => (await this.spare('data', place.path)).bytes;
     if (!(await missing())) return;
-    const [before, cleanUp] = [await free(), { ...this.#target(place), missing }];
+    const before = await free();
+    const cleanUp = { ...this.#target(place), missing };
     await this.#logged(reclaimer, reclaimer.free(cleanUp, signal), signal);
     const bytes = (await free()) - before;
     if (bytes > 2 ** 20) this.#log.at('info', 'freed disk space', { kind: reclaimer.kind, bytes });

@@ -80,7 +80,8 @@ export class DiskUse {
         this.#ofFull.keys().map(async (path) => ({ path, now: await read(path) })),
       );
       const isStale = full.some(({ path, now }) => now && hasMoved(this.#ofFull.get(path), now));
-      const [startMs, isRequested] = [clock.nowMs(), this.#requested !== undefined];
+      const startMs = clock.nowMs();
+      const isRequested = this.#requested !== undefined;
       if (!isRequested && (!isStale || startMs < pausedUntilMs)) continue;
       try {
         this.#disks = await withStallLimit(

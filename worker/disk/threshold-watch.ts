@@ -70,14 +70,16 @@ export class ThresholdWatch {
     const { owner, log, changed } = this.#parts;
     const paths = await this.#parts.directories(signal);
     if (paths === undefined) return;
-    const [seen, full] = [new Set<number>(), new Array<FullDisk>()];
+    const seen = new Set<number>();
+    const full = new Array<FullDisk>();
     for (const path of paths) {
       const before = await owner.read(path);
       if (before === undefined || seen.has(before.device)) continue;
       const place = { path, device: before.device };
       seen.add(place.device);
       const disk = await this.#cleaned(place, before, signal);
-      const [{ threshold }, wasFull] = [owner, this.full.some((one) => one.path === path)];
+      const { threshold } = owner;
+      const wasFull = this.full.some((one) => one.path === path);
       const lowerPercent = threshold - diskMarginPercent;
       const over = excessOf(nothing, freeBelow(disk, wasFull ? lowerPercent : threshold));
       if (!over || threshold === 100) continue;

@@ -146,7 +146,8 @@ export class AddressKeeper {
   #observe(): FloatingReport {
     const { host, clock } = this.#parts;
     const { address, provider } = this.group;
-    const [addresses, nowMs] = [host.addresses(), clock.nowMs()];
+    const addresses = host.addresses();
+    const nowMs = clock.nowMs();
     const placement = placementOn(this.#parts, this.group, addresses);
     const label = typeof placement === 'string' ? '' : floatingLabel(placement.device);
     this.#placement = placement;

@@ -31,9 +31,11 @@ export async function withRoom<Result>(
   signal: AbortSignal,
 ): Promise<Result> {
   if (!room || !imageStore) return await write(() => Promise.resolve());
-  const [path, work] = [await imageStore.directory(signal), isSpare ? 'spare' : 'image'] as const;
+  const path = await imageStore.directory(signal);
+  const work = isSpare ? 'spare' : 'image';
   let claim: Disposable | undefined;
-  let [largest, hasFailed] = [0, false];
+  let largest = 0;
+  let hasFailed = false;
   using _ = { [Symbol.dispose]: () => claim?.[Symbol.dispose]() };
   const claimOnly: Expect = async (amount) => {
     claim?.[Symbol.dispose]();

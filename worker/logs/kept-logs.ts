@@ -106,7 +106,8 @@ export class KeptLogs {
     // A smaller text may share its buffer.
     if (text.length >= segmentBytes) held.defer(() => freeBytes(new Uint8Array(text.buffer)));
     if (text.length !== segment.textBytes) throw new ShoalError('corrupt', 'a file is cut short');
-    const [since, lines] = [timeOf(read.since), new Array<ContainerLogLine>()];
+    const since = timeOf(read.since);
+    const lines = new Array<ContainerLogLine>();
     const offset = from.offset ?? offsetOf(text, from.rows ?? 0);
     let bytes = 0;
     for (const { start, line } of rowsOf(text, offset, read.text)) {

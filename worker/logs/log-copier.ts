@@ -114,7 +114,8 @@ export class LogCopier implements LogKeeper {
   }
 
   async #keep(containerId: string, own: Try, signal: AbortSignal): Promise<void> {
-    const [{ engine, assignments, archive }, { urgency }] = [this.#parts, own];
+    const { engine, assignments, archive } = this.#parts;
+    const { urgency } = own;
     const container = await unlessCode('notFound', engine.inspectContainer(containerId, signal));
     const assignment = assignments().get(container?.Labels[taskLabels.taskId] ?? '');
     if (!container || !assignment?.keepsLogs?.keepMs || this.#attempts.get(runOf(container)) === 0)
@@ -168,7 +169,10 @@ export class LogCopier implements LogKeeper {
     const batches = await unlessCode('notFound', engine.containerLogs(container.Id, all, signal));
     if (batches === undefined) return;
     await archive.discard(container.Id);
-    let [text, count, engineBytes, first] = [new SegmentText(), 0, 0, ''];
+    let text = new SegmentText();
+    let count = 0;
+    let engineBytes = 0;
+    let first = '';
     try {
       for await (const lines of batches) {
         if (archive.isPurged(log)) return;

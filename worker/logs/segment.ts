@@ -19,8 +19,10 @@ export const headerBytesMax = 4096;
 const sliceBytes = 32_768;
 const skippableMagic = 0x184d2a50;
 const frameHeadBytes = 8;
-const [space, newline] = [0x20, 0x0a];
-const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+const space = 0x20;
+const newline = 0x0a;
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
 
 export function segmentFile(segment: LogSegment, compressed: Uint8Array): Uint8Array {
   const header = encodeLogSegment(segment);

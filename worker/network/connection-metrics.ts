@@ -59,7 +59,8 @@ function samplesOf(
   return ports.flatMap((config) => {
     const value = counts.get(publishedKey(config) ?? '') ?? 0;
     if (value === 0) return [];
-    const [port, protocol] = [String(config.publishedPort), portProtocolName(config.protocol)];
+    const port = String(config.publishedPort);
+    const protocol = portProtocolName(config.protocol);
     const labels = { service: serviceName, port, protocol, path: 'kernel' };
     return [{ spec: portConnections, labels, value }];
   });

@@ -376,7 +376,8 @@ export class NodeNetworks implements NetworkSink {
 
   /** What the kernel's state follows; undefined before the first update and after a failure. */
   get applied(): AppliedNetworks | undefined {
-    const [{ plan }, topology] = [this.#kernel, this.#topology];
+    const { plan } = this.#kernel;
+    const topology = this.#topology;
     return plan && topology && { plan, topology, sets: this.#sets };
   }
 
@@ -476,7 +477,8 @@ export class NodeNetworks implements NetworkSink {
 
   /** See `resetConnections`. */
   async resetConnections(addresses: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
-    const [plan, containerPids] = [this.#kernel.lastPlan, this.#containerPids.bind(this)];
+    const plan = this.#kernel.lastPlan;
+    const containerPids = this.#containerPids.bind(this);
     if (plan) await resetConnections({ ...this.#parts, plan, containerPids }, addresses, signal);
   }
 

@@ -49,7 +49,8 @@ export class StaleFlows {
 
   /** @throws ShoalError when `conntrack` fails. `isDue` is then true if another call may help. */
   async delete(signal: AbortSignal): Promise<void> {
-    const [frontends, released] = [this.#frontends, this.#released];
+    const frontends = this.#frontends;
+    const released = this.#released;
     const silenced = this.#silenced.union(released);
     this.#silenced = new Set();
     this.#frontends = new Set();
@@ -99,7 +100,8 @@ export class StaleFlows {
     if (silenced.size === 0 && !frontends.values().some(isUdp)) return;
     const stale = new Map<string, FlowFilter>();
     for (const { source, sourcePort, nodePort } of await this.#flows.listOutbound(signal)) {
-      const [port, socket] = [portKey('udp', Number(nodePort)), `${source} . ${sourcePort}`];
+      const port = portKey('udp', Number(nodePort));
+      const socket = `${source} . ${sourcePort}`;
       if (silenced.has(source)) stale.set(source, { protocol: 'udp', source });
       else if (frontends.has(port) && !this.#hasBackend('port_backends', port, socket))
         stale.set(socket, { protocol: 'udp', source, sourcePort });

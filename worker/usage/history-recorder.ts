@@ -80,7 +80,8 @@ export class HistoryRecorder implements HistoryReportsServer {
     // The read has no time limit: a recorder that began without the file would overwrite it.
     await awaitSignal(this.#load(), signal);
     this.#measureHost();
-    let [sampledAtMs, savedAtMs] = [this.#nowMs(), this.#nowMs()];
+    let sampledAtMs = this.#nowMs();
+    let savedAtMs = this.#nowMs();
     try {
       for (;;) {
         // Samples at the ends of steps give each step exactly one. An interval under a second joins the next.
@@ -119,7 +120,8 @@ export class HistoryRecorder implements HistoryReportsServer {
     const { stepMs } = historyRanges[range];
     const lastStep = Math.floor(nowMs / stepMs) + Math.round((this.#nowMs() - nowMs) / stepMs);
     const read = (key: string): readonly Sums[] => this.#table.read(key, range, lastStep);
-    const [use, route] = [read(useKey(serviceId)), read(routeKey(serviceId))];
+    const use = read(useKey(serviceId));
+    const route = read(routeKey(serviceId));
     const steps = read(coverageKey).map((coverage, index) =>
       stepOf(coverage, use[index], route[index]),
     );
@@ -176,7 +178,8 @@ export class HistoryRecorder implements HistoryReportsServer {
   }
 
   #measureHost(): void {
-    const [before, now] = [this.#hostReading, this.#parts.gauges.host()];
+    const before = this.#hostReading;
+    const now = this.#parts.gauges.host();
     this.#hostReading = now;
     this.#hostUse = undefined;
     if (before === undefined || now === undefined || now.totalTicks <= before.totalTicks) return;

@@ -159,7 +159,8 @@ export class MemoryWatch implements MemoryKills {
   }
 
   #read(): MemoryReading | undefined {
-    const [before, now] = [this.#reading, this.#parts.memory.read()];
+    const before = this.#reading;
+    const now = this.#parts.memory.read();
     this.#reading = now;
     if (before === undefined || now === undefined) return now;
     const nowMs = this.#parts.clock.nowMs();

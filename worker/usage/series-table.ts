@@ -83,7 +83,8 @@ export class SeriesTable {
 
   #create(key: string): Series | undefined {
     if (this.series.size >= limits.historySeries) {
-      let [oldest, oldestMs] = ['', this.#timeMs - evictAfterMs];
+      let oldest = '';
+      let oldestMs = this.#timeMs - evictAfterMs;
       for (const [other, { writtenAtMs }] of this.series)
         if (writtenAtMs < oldestMs) [oldest, oldestMs] = [other, writtenAtMs];
       if (!this.series.delete(oldest)) return undefined;

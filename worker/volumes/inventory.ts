@@ -153,11 +153,13 @@ export class Inventory {
    * them, after which the managers would let it start empty. So a copy keeps its last entry until a later listing agrees.
    */
   #confirmed(copies: readonly VolumeCopy[]): readonly VolumeCopy[] {
-    const [nowMs, earlier] = [this.#parts.clock.nowMs(), this.#emptiedAtMs];
+    const nowMs = this.#parts.clock.nowMs();
+    const earlier = this.#emptiedAtMs;
     const reported = new Map(this.#current?.copies.map((copy) => [copy.name, copy]));
     this.#emptiedAtMs = new Map();
     return copies.map((copy) => {
-      const [before, sinceMs = nowMs] = [reported.get(copy.name), earlier.get(copy.name)];
+      const before = reported.get(copy.name);
+      const sinceMs = earlier.get(copy.name) ?? nowMs;
       if (before === undefined || !isEmptied(before, copy) || nowMs - sinceMs >= emptiedMs)
         return copy;
       this.#emptiedAtMs.set(copy.name, sinceMs);

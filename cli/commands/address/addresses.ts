@@ -54,7 +54,8 @@ function untilSettled(
     const all = await callRoute(context, 'GET /shoal/addresses', {}, signal);
     const info = all.find(({ Address }) => Address === address);
     if (info === undefined) throw new CliError(`${address} was removed meanwhile`);
-    const [text, nowMs] = [JSON.stringify(info), context.clock.nowMs()];
+    const text = JSON.stringify(info);
+    const nowMs = context.clock.nowMs();
     if (text !== last.text) last = { text, sinceMs: nowMs };
     const isBusy =
       info.Nodes.some(({ State }) => State === 'starting') ||

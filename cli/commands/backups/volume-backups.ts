@@ -38,7 +38,8 @@ export async function runVolumeBackup(
   }
   const { Requested } = await callRoute(context, 'POST /shoal/volumes/backup', { query }, signal);
   if (flags.detach === true) return;
-  let [askedMs, work] = [context.clock.nowMs(), 'backing up'];
+  let askedMs = context.clock.nowMs();
+  let work = 'backing up';
   const observe = async (): Promise<Observation<BackupStatus>> => {
     const status = await callRoute(context, 'GET /shoal/volumes/backup', { query }, signal);
     if (status.Served < Requested && context.clock.nowMs() - askedMs >= printEveryMs)

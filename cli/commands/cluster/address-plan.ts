@@ -164,7 +164,8 @@ function chooseAmong(
 }
 
 function wishProblem(host: Host, { survey, wishes, test }: AddressInput): string | undefined {
-  const [member, given] = [memberOf(host, survey), wishes.addresses.get(host.destination)];
+  const member = memberOf(host, survey);
+  const given = wishes.addresses.get(host.destination);
   if (member !== undefined) {
     if (given === undefined || given === member.address) return undefined;
     return `${host.destination}: it is a node with another address than --advertise-addr. To change that, set SHOAL_ADVERTISE_ADDR in /etc/default/shoal there, and restart Shoal`;

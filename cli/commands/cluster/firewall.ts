@@ -53,7 +53,8 @@ export function readFirewall(fact: (name: string) => string): HostFirewall | und
     fact(name)
       .split(/\n(?=\S)/)
       .map((text) => ({ name: text.split(/\s/, 1).join(), text }));
-  const [runtime, permanent] = [zones('runtime'), zones('permanent')];
+  const runtime = zones('runtime');
+  const permanent = zones('permanent');
   return { kind: 'firewalld', defaultZone: fact('zone'), runtime, permanent };
 }
 

@@ -83,7 +83,8 @@ export function readArrivals(output: string): readonly Arrival[] | undefined {
   );
   return rows.flatMap((row) => {
     const [, , from = '', , sender, to = ''] = row;
-    const [source, target] = [parseIpv4(from), parseIpv4(to)];
+    const source = parseIpv4(from);
+    const target = parseIpv4(to);
     if (source === undefined || target === undefined) return [];
     const ports = [row, ...(syns.get(row.slice(2, 4).join()) ?? [])].map(
       ([protocol = '', port = '']) => `${port}/${protocol}`,

@@ -44,7 +44,8 @@ export class NodeReboot {
   }
 
   async run(): Promise<void> {
-    const [roll, node] = [this.#roll, this.#node];
+    const roll = this.#roll;
+    const node = this.#node;
     const destination = await roll.persist(() => roll.hosts.locate(node, roll.signal));
     const bootId = await roll.persist(() => bootIdAt(roll, destination));
     const services = await roll.persist(() => this.#services());
@@ -103,7 +104,8 @@ export class NodeReboot {
 
   /** The tasks that wait for the node stop last, so that they are down for little more than the reboot. */
   async #drain(state: RebootState): Promise<void> {
-    const [roll, node] = [this.#roll, this.#node];
+    const roll = this.#roll;
+    const node = this.#node;
     let tasks: readonly DrainedTask[] = [];
     await roll.until(async () => {
       tasks = await callRoute(roll.context, 'GET /shoal/nodes/:id/drain', node, roll.signal);
@@ -125,7 +127,8 @@ export class NodeReboot {
 
   /** @param delayMs is given in the first stage, which also waits for load balancers and for replacements that start */
   async #untilDrained(delayMs?: number): Promise<void> {
-    const [roll, node] = [this.#roll, this.#node];
+    const roll = this.#roll;
+    const node = this.#node;
     const { context, signal } = roll;
     const startMs = context.clock.nowMs();
     let isCancelled = false as boolean;
@@ -188,7 +191,8 @@ export class NodeReboot {
   }
 
   async #reboot(destination: string, bootId: string): Promise<void> {
-    const [roll, phase] = [this.#roll, this.#phase];
+    const roll = this.#roll;
+    const phase = this.#phase;
     const { ssh } = roll.ports;
     await roll.checkLock();
     roll.signal.throwIfAborted();

@@ -34,7 +34,8 @@ export class Evacuation {
   }
 
   async run(): Promise<void> {
-    const [roll, { node }] = [this.#roll, this.#plan];
+    const roll = this.#roll;
+    const { node } = this.#plan;
     const { context, signal } = roll;
     const baseline = await this.#baseline();
     const pairs = await roll.pairsOn(node);
@@ -69,7 +70,8 @@ export class Evacuation {
 
   /** The services that the plan has warned of are not awaited. */
   async #baseline(): Promise<Baseline> {
-    const [roll, { losses }] = [this.#roll, this.#plan];
+    const roll = this.#roll;
+    const { losses } = this.#plan;
     const excused = new Set([
       ...losses.Stranded.map(({ Name }) => Name),
       ...blockedVolumes(losses).flatMap(({ Services }) => Services),
@@ -100,7 +102,8 @@ export class Evacuation {
   }
 
   async #copyImages(): Promise<void> {
-    const [roll, { node, abandons }] = [this.#roll, this.#plan];
+    const roll = this.#roll;
+    const { node, abandons } = this.#plan;
     const { Images } = await askLosses(roll, node);
     if (this.#givesUpImages || Images.every(({ To }) => To === '')) return;
     roll.say(node, 'copying images');
@@ -140,7 +143,8 @@ export class Evacuation {
   }
 
   async #requestMove({ Name, Fate, To = '' }: LeavingVolume): Promise<void> {
-    const [{ context, signal }, { node }] = [this.#roll, this.#plan];
+    const { context, signal } = this.#roll;
+    const { node } = this.#plan;
     if (this.#requested.has(Name)) {
       const { Operation } = await getVolume(context, { name: Name, measure: false }, signal);
       throw new CliError(printable(`the move of volume ${Name} failed: ${Operation?.Error ?? ''}`));

@@ -58,7 +58,8 @@ export function whyNeeded(nodes: readonly RollNode[], { id, name }: RollNode): s
 
 /** Compares versions by the rules of Semantic Versioning: a pre-release comes before its release. */
 export function compareVersions(left: string, right: string): number {
-  const [[one, oneTag], [other, otherTag]] = [split(left), split(right)];
+  const [one, oneTag] = split(left);
+  const [other, otherTag] = split(right);
   const byRelease = Number(oneTag === '') - Number(otherTag === '');
   return compareNatural(one, other) || byRelease || compareNatural(oneTag, otherTag);
 }

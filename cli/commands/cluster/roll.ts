@@ -144,7 +144,8 @@ export class Roll {
       Promise.all(
         refs.map(async (ref) => (await getNode(this.context, ref, this.signal))?.ID ?? ''),
       );
-    const [only, skipped] = [await idsOf(this.#flags.node), await idsOf(this.#flags.skip)];
+    const only = await idsOf(this.#flags.node);
+    const skipped = await idsOf(this.#flags.skip);
     return nodes.filter(
       (node) =>
         !skipped.includes(node.id) && (only.length === 0 || only.includes(node.id) || isOwed(node)),

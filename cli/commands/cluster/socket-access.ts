@@ -14,7 +14,8 @@ fact group; sed -n 's/^ *SHOAL_GROUP=//p' /etc/default/shoal | tail -n 1 | tr -d
 
 /** The membership that the user lacks, if any. */
 export function readMissingGrant(fact: (name: string) => string): SocketGrant | undefined {
-  const [user, group] = [fact('user'), fact('group') || 'docker'];
+  const user = fact('user');
+  const group = fact('group') || 'docker';
   return user === '' || fact('groups').split(/\s+/).includes(group) ? undefined : { user, group };
 }
 

@@ -37,7 +37,8 @@ export async function onEach<Item extends { readonly destination: string }, Resu
   items: readonly Item[],
   work: (item: Item) => Promise<Result>,
 ): Promise<Outcomes<Result>> {
-  const [results, failures]: [Result[], string[]] = [[], []];
+  const results: Result[] = [];
+  const failures: string[] = [];
   for (const [index, outcome] of (await Promise.allSettled(items.map(work))).entries()) {
     if (outcome.status === 'fulfilled') results.push(outcome.value);
     else if (!(outcome.reason instanceof CliError)) throw outcome.reason;

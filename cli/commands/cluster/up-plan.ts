@@ -221,7 +221,8 @@ function apiWarnings(input: AddressInput): readonly string[] {
 }
 
 function networkWarnings(input: AddressInput, chosen: AddressPlan): readonly string[] {
-  const [{ test, isEncrypted }, { cluster }] = [input, input.survey];
+  const { test, isEncrypted } = input;
+  const { cluster } = input.survey;
   const portList = clusterPorts(cluster).map(
     ({ first, protocol }) => `${first}-${first + 1}/${protocol}`,
   );

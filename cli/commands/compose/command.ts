@@ -46,7 +46,8 @@ export async function beginCommand(
   ).catch(adviseOnOutage('The command may have started: see "shoal compose ps -a".'));
   context.err(interruptionNote(begun));
   return async (wave) => {
-    const [service, startMs] = [wave.map(({ ID }) => ID), context.clock.nowMs()];
+    const service = wave.map(({ ID }) => ID);
+    const startMs = context.clock.nowMs();
     const observe = async (): Promise<Observation<string>> => {
       const { Commands, Services } = await callRoute(
         context,

@@ -88,7 +88,8 @@ export async function runComposeCp(
   args: CpArgs,
   signal: AbortSignal,
 ): Promise<void> {
-  const [from, to] = [splitPlace(args.source), splitPlace(args.target)];
+  const from = splitPlace(args.source);
+  const to = splitPlace(args.target);
   const service = from.service ?? to.service;
   if (service === undefined || (from.service !== undefined && to.service !== undefined))
     throw usageError('one of the two paths must be SERVICE:PATH, and the other a local path');

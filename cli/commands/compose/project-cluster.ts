@@ -155,10 +155,8 @@ async function checkSetting(
   const own = await askIdentity(context, signal);
   const meant = await target.ask(key === 'host' ? { host: value } : { context: value }, signal);
   if (meant !== undefined && meant.id !== '' && meant.id === own.ID) return;
-  const [line, goes] = [
-    `${file} sets ${name}=${value}`,
-    `this command goes to the cluster ${clusterText(target, own.Name)}`,
-  ];
+  const line = `${file} sets ${name}=${value}`;
+  const goes = `this command goes to the cluster ${clusterText(target, own.Name)}`;
   if (meant === undefined)
     context.err(`WARNING: ${printable(`${line}, which is none of your contexts: ${goes}`)}\n`);
   else if (isImplicit && isGiven) context.err(`WARNING: ${printable(`${line}, but ${goes}`)}\n`);

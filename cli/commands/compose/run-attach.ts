@@ -101,7 +101,8 @@ async function follow(
 ): Promise<Until & AsyncDisposable> {
   const request = routeRequest('POST /shoal/one-offs/:id/follow', { id });
   const lines = jsonLines(await context.api.stream(request, signal));
-  let [waitsFor, shown] = ['', ''];
+  let waitsFor = '';
+  let shown = '';
   const show = async (): Promise<void> => {
     await context.clock.sleep(silentMs, signal);
     if (waitsFor !== '' && waitsFor !== shown) context.err(`${Name}: ${printable(waitsFor)}\n`);

@@ -23,7 +23,8 @@ const silenceMs = 5000;
 const routesLine = "all services are up; waiting until the stack's routes serve requests";
 const unchangedLine =
   'the release waits for unchanged services too: fix what "shoal status" names, or it fails at its timeout, which can undo its changes';
-const [redrawMs, activitiesMax] = [1000, 8];
+const redrawMs = 1000;
+const activitiesMax = 8;
 const statusRoute = 'GET /shoal/stacks/:name/releases/:number';
 const logLines = 20;
 
@@ -245,7 +246,8 @@ function progressNotes({ clock, err }: CommandContext): (name: string, line: str
   const shown = new Set<string>();
   const last = new Map<string, { line: string; atMs: number; printedAtMs: number }>();
   return (name, line) => {
-    const [known, atMs] = [last.get(name), clock.nowMs()];
+    const known = last.get(name);
+    const atMs = clock.nowMs();
     // A task's message follows the count of the tasks.
     const message = line.replace(/\d+ of \d+ tasks?/, '');
     if (known?.line !== line) {

@@ -15,7 +15,8 @@ import { StackBuilds } from '../images/build/stack-builds.ts';
 import { CliError, type DaemonApi } from '../context.ts';
 import { Lanes } from '../../../common/run/lanes.ts';
 
-const [parallelPushes, parallelRecords] = [4, 8];
+const parallelPushes = 4;
+const parallelRecords = 8;
 
 interface ImageParts extends Omit<BuildParts, 'site' | 'bases'> {
   readonly stack: string;
@@ -137,7 +138,8 @@ export class ProjectImages implements AsyncDisposable {
   }
 
   async #build(signal: AbortSignal): Promise<void> {
-    const [setup, due] = [this.#setup, this.#due()];
+    const setup = this.#setup;
+    const due = this.#due();
     if (setup?.site === undefined || due.length === 0) return;
     const parts = { ...this.#parts, ...setup, site: setup.site };
     const needed = withBases(due, setup.recipes);
@@ -223,7 +225,8 @@ export class ProjectImages implements AsyncDisposable {
 
   /** Pushes the built images side by side, and prints their results in order. */
   async #pushAll(given: AbortSignal): Promise<void> {
-    const [{ context, stack }, failed] = [this.#parts, new AbortController()];
+    const { context, stack } = this.#parts;
+    const failed = new AbortController();
     const signal = AbortSignal.any([given, failed.signal]);
     const isAdmin = (await this.#builds.access(signal)) === 'admin';
     const lanes = new Lanes(parallelPushes);

@@ -142,7 +142,8 @@ function settle(
   const observe = async (isResumed: boolean): Promise<Observation<string>> => {
     const outcome = await check();
     if ('done' in outcome) return { result: outcome.done };
-    const [{ missing }, nowMs] = [outcome, context.clock.nowMs()];
+    const { missing } = outcome;
+    const nowMs = context.clock.nowMs();
     if (isResumed || outcome.mayLast === true || !seen.has(missing)) sinceMs = nowMs;
     seen.add(missing);
     if (nowMs - sinceMs >= deadlines.standbyStallMs)

@@ -16,7 +16,8 @@ export async function runVolumeRm(
   signal: AbortSignal,
 ): Promise<void> {
   if (node === '') throw usageError("--node is empty: give a node's host name or id");
-  const [route, target] = ['POST /shoal/volumes/remove', { Name: name, Node: node }] as const;
+  const route = 'POST /shoal/volumes/remove';
+  const target = { Name: name, Node: node } as const;
   const plan = await callRoute(context, route, { body: { ...target, DryRun: true } }, signal);
   const consequences = removalConsequences(plan, {
     isWhole: node === undefined,

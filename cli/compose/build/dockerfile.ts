@@ -85,7 +85,8 @@ function instructionsOf(text: string, usesBacktick: boolean): readonly Instructi
     line = '';
     // A here-document may have a line such as Python's `from os import path`.
     for (const word of /^(?:RUN|COPY|ADD)$/.test(instruction.verb) ? instruction.words : []) {
-      const [name, start] = [/^\d*<<-?["']?([^"'<]+)["']?$/.exec(word)?.[1], index];
+      const name = /^\d*<<-?["']?([^"'<]+)["']?$/.exec(word)?.[1];
+      const start = index;
       if (name !== undefined)
         index = Math.max(
           start,

@@ -95,7 +95,8 @@ function checkService(service: Tree, problems: Problems): void {
   if (!/^(?:CMD|CMD-SHELL|NONE)$/.test(textAt(at('healthcheck.test'), 0) ?? 'NONE'))
     fail('healthcheck.test', 'the list must start with CMD, CMD-SHELL or NONE');
   for (const [key, path] of Object.entries(synonyms)) {
-    const [own, deployed] = [text(key), text(`deploy.${path}`)];
+    const own = text(key);
+    const deployed = text(`deploy.${path}`);
     if (
       own !== undefined &&
       deployed !== undefined &&

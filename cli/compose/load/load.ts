@@ -89,7 +89,8 @@ export function localVariables(
   options: ComposeOptions,
   host: ComposeHost,
 ): { readonly has: (name: string) => boolean; readonly errors: readonly string[] } {
-  const [searched, sources] = [new Sources(host), new Sources(host)];
+  const searched = new Sources(host);
+  const sources = new Sources(host);
   const variables = discover(options, searched)?.variables ?? host.variable;
   const files = [...searched.dotenvs.keys()].flatMap((path) => (host.isFile(path) ? { path } : []));
   // A line may require a variable that is stored, or about to be.

@@ -360,7 +360,8 @@ const logging: Shape = {
   fields: { driver: text, options },
   // The options of one driver mean nothing to another.
   merge: (earlier, later) => {
-    const [before, after] = [textAt(earlier, 'driver'), textAt(later, 'driver')];
+    const before = textAt(earlier, 'driver');
+    const after = textAt(later, 'driver');
     return before !== undefined && after !== undefined && before !== after ? later : undefined;
   },
 };

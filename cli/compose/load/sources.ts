@@ -101,7 +101,8 @@ export class Sources {
       });
       if (found.size > 0) this.filled.add(path);
       for (const [name, reads] of found) {
-        const [value, winner] = [values.get(name), winners?.get(name)];
+        const value = values.get(name);
+        const winner = winners?.get(name);
         if (winner === undefined) {
           if (value !== undefined) this.derived.set(`${name}=${value}`, reads);
           origins?.set(name, {

@@ -108,7 +108,8 @@ function clusterOf(
     assigned,
   }: Discovery & { readonly host: ComposeHost; readonly assigned: Assignments },
 ): Pick<ProjectTarget, 'cluster' | 'errors'> {
-  const [problems, reads] = [new Problems(), new Array<VariableRead>()];
+  const problems = new Problems();
+  const reads = new Array<VariableRead>();
   const name = interpolate(text, { file: '' }, { variables, problems, reads })?.trim() ?? '';
   // The shell wins, as for every variable. But a leftover export must not send a file's values to another cluster.
   for (const { name: variable, value } of reads) {

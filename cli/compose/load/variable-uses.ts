@@ -48,7 +48,8 @@ export function variableUses(
   }
   // Another checkout has the same relative paths.
   const relative = (path: string): string => {
-    const [own, other] = [directory.split('/'), path.split('/')];
+    const own = directory.split('/');
+    const other = path.split('/');
     const shared = other.findIndex((part, at) => part !== own[at]);
     return [...own.slice(shared).map(() => '..'), ...other.slice(shared)].join('/');
   };

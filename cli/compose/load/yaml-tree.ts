@@ -170,7 +170,8 @@ class Expansion {
 
   /** True if an alias copies some of an entry. The alias that is being expanded does not count. */
   #isCopied(key: Node, value: unknown): boolean {
-    const [start = 0, end = 0] = [key.range?.[0], (isNode(value) ? value : key).range?.[1]];
+    const start = key.range?.[0] ?? 0;
+    const end = (isNode(value) ? value : key).range?.[1] ?? 0;
     return [...this.#targets].some(
       ([alias, { range }]) =>
         !this.#expanding.has(alias) && (range?.[0] ?? 0) < end && start < (range?.[1] ?? 0),

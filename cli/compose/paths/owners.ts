@@ -29,7 +29,8 @@ export function withFirstOwner(
     memory.set(source, 'checkout', `${own.uid}:${own.gid}`);
     return disk;
   }
-  const [uid, gid] = [Number(first[1]), Number(first[2])];
+  const uid = Number(first[1]);
+  const gid = Number(first[2]);
   let isReported = uid === own.uid;
   return {
     ...disk,
@@ -58,7 +59,8 @@ export function dataOwner(
   uses: readonly Use[],
 ): string | undefined {
   const { project, disk, memory } = scope;
-  const [owner, seen] = [memory.get(source, 'owner'), memory.get(source, 'seen')];
+  const owner = memory.get(source, 'owner');
+  const seen = memory.get(source, 'seen');
   const status = disk.status(disk.realPath(source) ?? source);
   const isNew = memory.classOf(root) === undefined;
   if (disk.isMac === true && isNew && !isUploaded) {
@@ -87,7 +89,8 @@ export function dataOwner(
     if (isNew) return local;
   }
   const use = uses.find(isWriter);
-  const [ids, mode] = [`${status.uid}:${status.gid}`, status.mode.toString(8)];
+  const ids = `${status.uid}:${status.gid}`;
+  const mode = status.mode.toString(8);
   const target = JSON.stringify(use?.mount.target ?? '');
   use?.place.changed(
     `${memory.shown(source)} has the owner ${ids} and the mode ${mode} here, which a deploy applies only while its volume is empty; to change existing data, run: shoal compose run --rm -u 0 --entrypoint "" ${use.service} sh -c 'chown -R ${ids} ${target} && chmod ${mode} ${target}'`,

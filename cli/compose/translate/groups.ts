@@ -210,7 +210,8 @@ function requiredBonds(model: ComposeModel, entries: readonly Entry[]): readonly
 }
 
 function othersWith(name: string, bonds: readonly Bond[]): readonly string[] {
-  const [members, open] = [new Set([name]), new Set(bonds)];
+  const members = new Set([name]);
+  const open = new Set(bonds);
   for (const member of members) {
     for (const bond of [...open].filter(({ names }) => names.includes(member))) {
       open.delete(bond);

@@ -346,7 +346,8 @@ export class EngineClient implements EngineApi, AsyncDisposable {
 
 function pullProgress(line: unknown): PullProgress {
   const detail = member(line, 'progressDetail');
-  const [current, total] = [numberOf(detail, 'current'), numberOf(detail, 'total')];
+  const current = numberOf(detail, 'current');
+  const total = numberOf(detail, 'total');
   return { status: textOf(line, 'status'), id: textOf(line, 'id'), current, total };
 }
 

@@ -51,7 +51,8 @@ export async function exportByPush(
   // On another machine, that port may be a stranger's, who must not get the image.
   await send({ method: 'POST', path: '/auth', body: listener.login });
   if (!listener.isReached) return undefined;
-  const [name, tag] = [`${listener.login.serveraddress}/${repository}`, Date.now()];
+  const name = `${listener.login.serveraddress}/${repository}`;
+  const tag = Date.now();
   const tidied = removeStaleTags(send);
   try {
     await send({ method: 'POST', path: `/images/${image.id}/tag?repo=${name}&tag=${tag}` }, signal);

@@ -28,7 +28,8 @@ export async function trustOf(
   certsDirectory: string,
 ): Promise<RegistryTrust> {
   const { getCACertificates } = await import('node:tls');
-  const [directory, ranges] = [`${certsDirectory}/${host}`, new BlockList()];
+  const directory = `${certsDirectory}/${host}`;
+  const ranges = new BlockList();
   const files = (await readdir(directory).catch(() => [])).filter((one) => one.endsWith('.crt'));
   const own = await Promise.all(files.map((one) => readFile(`${directory}/${one}`, 'utf8')));
   const ca = [...new Set([...getCACertificates(), ...getCACertificates('system'), ...own])];

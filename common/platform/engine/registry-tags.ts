@@ -25,7 +25,8 @@ export async function listTags(
   { image, registryAuth, config, certsDirectory = '/etc/docker/certs.d' }: TagListing,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const [registry, name] = [loginRegistryOf(image), repositoryOf(image)];
+  const registry = loginRegistryOf(image);
+  const name = repositoryOf(image);
   const url =
     registry === 'docker.io'
       ? `registry-1.docker.io/v2/${name.includes('/') ? name : `library/${name}`}`
@@ -48,8 +49,10 @@ export async function listTags(
 
 /** Only the first origin gets the login. A link or a redirect to another is followed anonymously. */
 async function readPages(send: Send, first: URL, login: unknown): Promise<readonly string[]> {
-  const [tags, authorizations] = [new Set<string>(), new Map<string, string>()];
-  let [url, sendsLinks] = [first, false];
+  const tags = new Set<string>();
+  const authorizations = new Map<string, string>();
+  let url = first;
+  let sendsLinks = false;
   for (let left = requestsMax; left > 0 && tags.size <= tagsMax; left -= 1) {
     let response = await send(url, { authorization: authorizations.get(url.origin) });
     if (response.status === 401) {
@@ -65,7 +68,8 @@ async function readPages(send: Send, first: URL, login: unknown): Promise<readon
     }
     const body = bodyOf(response);
     if (member(body, 'tags') === undefined) throw new Error('the response is no list of tags');
-    const [page, known] = [textsOf(body, 'tags'), tags.size];
+    const page = textsOf(body, 'tags');
+    const known = tags.size;
     for (const tag of page) tags.add(tag);
     const link = /<([^<>]+)>[^<]*?rel="?next\b/i.exec(String(headers['link']))?.[1];
     sendsLinks ||= link !== undefined;
@@ -87,7 +91,8 @@ async function authorize(send: Send, challenge: string, login: unknown): Promise
   const basic = secret && `Basic ${secret}`;
   const [, realm] = /^bearer .*?\brealm="([^"]+)"/i.exec(challenge) ?? [];
   if (realm === undefined) return basic;
-  const [url, refresh] = [new URL(realm), field('identitytoken')];
+  const url = new URL(realm);
+  const refresh = field('identitytoken');
   const grant = { grant_type: 'refresh_token', client_id: 'shoal', refresh_token: refresh };
   const query = refresh ? new URLSearchParams(grant) : url.searchParams;
   for (const [, key = '', value = ''] of challenge.matchAll(/\b(service|scope)="([^"]*)"/g))

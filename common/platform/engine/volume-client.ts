@@ -103,7 +103,8 @@ export class EngineVolumeClient {
   /** How a container was started. Its `pid` is 0 unless it runs. */
   async startOf(id: string, signal: AbortSignal): Promise<ContainerStart> {
     const body = await this.#json({ ...get(`/containers/${id}/json`), accept: [404] }, signal);
-    const [config, mounts] = [member(body, 'Config'), listOf(body, 'Mounts')];
+    const config = member(body, 'Config');
+    const mounts = listOf(body, 'Mounts');
     return {
       pid: Number(member(member(body, 'State'), 'Pid') ?? 0),
       words: [textOf(body, 'Path'), ...textsOf(body, 'Args')].map((word) => word || '""'),

@@ -52,7 +52,8 @@ export function isGranted({ grants }: StackScope, kind: GrantKind, name: string)
 }
 
 function isWithin(subnet: string, range: string): boolean {
-  const [inner, outer] = [parseCidr(subnet), parseCidr(range)];
+  const inner = parseCidr(subnet);
+  const outer = parseCidr(range);
   if (inner === undefined || outer === undefined) return false;
   return inner.prefix >= outer.prefix && subnetContains(outer, inner.address);
 }

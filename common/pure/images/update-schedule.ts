@@ -36,7 +36,8 @@ export function parseUpdateSchedule(given: string): UpdateSchedule | string {
     applyForm.exec(text) ?? [];
   if (from === undefined)
     return 'it must be off, notify, or apply with a window, such as "apply 03:00-05:00" or "apply Sat,Sun 03:00-05:00 Europe/Berlin after 3d"';
-  const [startMs, endMs] = [msOfDay(from), msOfDay(to)];
+  const startMs = msOfDay(from);
+  const endMs = msOfDay(to);
   const windowMs = endMs - startMs + (endMs < startMs ? dayMs : 0);
   if (windowMs < windowMsMin) return 'its window must last at least 10 minutes';
   const delayMs = (parseDuration(delay) ?? -1) / 1e6;

@@ -48,7 +48,8 @@ export function isDeniedByDefault(
 ): boolean {
   const decides = (rule: string): boolean => {
     if (/(?<!!) (-i (lo|docker|br-|sh)|--sports? |-[ds] (127|224)\.)/.test(rule)) return false;
-    const [ports, sources] = [option(rule, '--dports?'), option(rule, '-s')];
+    const ports = option(rule, '--dports?');
+    const sources = option(rule, '-s');
     if (source && sources && !new AddressRanges([sources]).has(source)) return false;
     if (ports !== undefined) return listsPort(ports, port);
     return !catchAll.test(rule) && / -j (ACCEPT|RETURN)$/.test(rule);

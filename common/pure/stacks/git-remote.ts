@@ -30,7 +30,8 @@ export function isSameRemote(one: string, other: string): boolean {
       .replace(/^(?:ssh|altssh|www)\./, '')
       .replace(/^([^/]+)\/(?:v3|scm)\//, '$1/')
       .replace('/_git/', '/');
-  const [left, right] = [key(one), key(other)];
+  const left = key(one);
+  const right = key(other);
   return left === right || isAliasOf(left, right) || isAliasOf(right, left);
 }
 

@@ -40,9 +40,11 @@ export function encodePatch(
   base: string = '0'.repeat(64),
 ): Uint8Array[] {
   const offsets = new Map(placed(known));
-  const [ranges, added] = [new Array<Range>(), new Array<Uint8Array>()];
+  const ranges = new Array<Range>();
+  const added = new Array<Uint8Array>();
   for (const [id, [start, length]] of placed(own)) {
-    const [offset, last] = [offsets.get(id)?.[0] ?? -1, ranges.at(-1)];
+    const offset = offsets.get(id)?.[0] ?? -1;
+    const last = ranges.at(-1);
     if (offset < 0) added.push(archive.subarray(start, start + length));
     if (last && offset === (last[0] < 0 ? -1 : last[0] + last[1])) last[1] += length;
     else ranges.push([offset, length]);

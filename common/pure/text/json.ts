@@ -85,9 +85,12 @@ function parse(text: string): JsonValue {
   }
 }
 
-const [quote, backslash] = [0x22, 0x5c];
-const [openBrace, closeBrace] = [0x7b, 0x7d];
-const [openBracket, closeBracket] = [0x5b, 0x5d];
+const quote = 0x22;
+const backslash = 0x5c;
+const openBrace = 0x7b;
+const closeBrace = 0x7d;
+const openBracket = 0x5b;
+const closeBracket = 0x5d;
 
 /**
  * Checks the nesting depth by counting brackets outside strings, before any recursive code sees the

@@ -16,7 +16,8 @@ const part = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h|d|w)/gy;
  */
 export function parseDuration(text: string): number | undefined {
   if (text === '0') return 0;
-  let [total, length] = [0, 0];
+  let total = 0;
+  let length = 0;
   for (const [found, amount, unit = ''] of text.matchAll(part)) {
     // Days become hours first. Another order rounds differently, which would change deployed specs.
     total += Number(amount) * (hoursPerUnit[unit] ?? 1) * (nanosecondsPerUnit[unit] ?? 3600e9);

@@ -95,11 +95,13 @@ export function tagFixesMajor(tag: string): boolean {
 
 /** Compares two results of `majorVersionIn` or `versionOfTag`. */
 export function stepBetween(old: string, next: string): VersionStep | 'none' | 'unknown' {
-  const [olds, nexts] = [parse(old), parse(next)];
+  const olds = parse(old);
+  const nexts = parse(next);
   const shared = olds.flatMap((from) =>
     nexts.filter(({ product }) => product === from.product).map((to) => compare(from, to)),
   );
-  const [[from], [to]] = [olds, nexts];
+  const [from] = olds;
+  const [to] = nexts;
   if (shared.length === 0) return from && to ? { kind: 'upgrade', from, to } : 'unknown';
   const step = shared.find((one) => typeof one === 'object');
   return step ?? (shared.includes('unknown') ? 'unknown' : 'none');

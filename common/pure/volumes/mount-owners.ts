@@ -31,7 +31,8 @@ export function parseMountOwners(label = ''): ReadonlyMap<string, Ownership> {
     entries.map((entry) => {
       const [, user, group, mode = '', target] =
         /^(\d+):(\d+):([0-7]{1,4}):(\/.*)$/s.exec(entry) ?? [];
-      const [uid, gid] = [Number(user), Number(group)];
+      const uid = Number(user);
+      const gid = Number(group);
       if (target === undefined || Math.max(uid, gid) >= 2 ** 32 - 1)
         throw labelValueError(ownersLabel, entry.slice(0, 200));
       const path = cleanTarget(target.replace(/%2[5c]/gi, decodeURIComponent));

@@ -25,10 +25,12 @@ export async function* layerArchive(
   files: Pick<LayerFiles, 'digest' | 'read'>,
   image: LayeredImage,
 ): AsyncGenerator<Uint8Array> {
-  const [{ config, blobs }, layers] = [image, listedLayers(image)];
+  const { config, blobs } = image;
+  const layers = listedLayers(image);
   for (const [path, blob] of new Map([config, ...blobs].map((one) => [pathOf(one), one])))
     yield* streamedFile(path, blob.size, files.read(blob));
-  const [mediaType, { digest, size }] = [`${types}.distribution.manifest.v2+json`, config];
+  const mediaType = `${types}.distribution.manifest.v2+json`;
+  const { digest, size } = config;
   const listed = { mediaType: `${types}.container.image.v1+json`, digest, size };
   const manifest = new TextEncoder().encode(
     JSON.stringify({ schemaVersion: 2, mediaType, config: listed, layers }),

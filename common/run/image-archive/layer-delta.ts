@@ -14,11 +14,16 @@ const maxCopyBytes = 2 ** 30;
 const windowBytes = 2 ** 17;
 const keptWindows = 32;
 /** A delta may read and copy this many times the size of its bases, plus `spareBytes`. A short delta could otherwise occupy a node for hours. */
-const [maxPasses, spareBytes] = [8, 2 ** 28];
+const maxPasses = 8;
+const spareBytes = 2 ** 28;
 
 export async function* writeDelta(layer: AsyncIterable<readonly Part[]>, index: PartIndex): Chunks {
-  let [done, added] = [new Array<Uint8Array>(), new Array<Uint8Array>()];
-  let [addedBytes, copyAt, copyBytes, lastEnd] = [0, 0, 0, 0];
+  let done = new Array<Uint8Array>();
+  let added = new Array<Uint8Array>();
+  let addedBytes = 0;
+  let copyAt = 0;
+  let copyBytes = 0;
+  let lastEnd = 0;
   const endRecord = (): void => {
     const head = new DataView(new ArrayBuffer(headBytes));
     head.setUint32(0, addedBytes);
@@ -56,7 +61,8 @@ export async function* applyDelta(delta: Chunks, bases: readonly PlainLayer[]): 
   const read = windowReader(bases, spend);
   for (let at = 0; ;) {
     const head = new DataView((await source.reader.whole(headBytes)).buffer);
-    const [addedBytes, copyBytes] = [head.getUint32(0), head.getUint32(4)];
+    const addedBytes = head.getUint32(0);
+    const copyBytes = head.getUint32(4);
     if (addedBytes + copyBytes === 0) return;
     yield* source.reader.chunks(addedBytes);
     at += head.getFloat64(8);

@@ -42,7 +42,8 @@ export async function* partsOf(plain: Chunks, digest: Digest): AsyncGenerator<re
       const bytes = rest.subarray(0, cutAt(rest, Math.min(most, rest.length)));
       left = left === 0 ? contentBytes(bytes) : left - bytes.length;
       const hex = digest(bytes);
-      const [high, low] = [wordOf(hex, 7), wordOf(hex, 15)];
+      const high = wordOf(hex, 7);
+      const low = wordOf(hex, 15);
       parts.push({ bytes, high, low });
       rest = rest.subarray(bytes.length);
     }
@@ -138,7 +139,8 @@ export class PartIndex {
   }
 
   #is(index: number, high: number, low: number): boolean {
-    const [entries, at] = [this.#entries, index * entryBytes];
+    const entries = this.#entries;
+    const at = index * entryBytes;
     return (
       index < this.#offsets.length &&
       entries.getInt32(at) === high &&

@@ -13,7 +13,10 @@ export async function* metered(
   archive: AsyncIterable<Uint8Array>,
   expect: (amount: Amount) => Promise<unknown>,
 ): AsyncGenerator<Uint8Array> {
-  let [offset, inodes, growth, covered] = [0, 0, 1, { bytes: 2 ** 21, inodes: 300 }];
+  let offset = 0;
+  let inodes = 0;
+  let growth = 1;
+  let covered = { bytes: 2 ** 21, inodes: 300 };
   for await (const chunk of archive) {
     for (let at = -(offset % blockBytes); at < chunk.length; at += blockBytes) {
       // A file's header has "ustar" at byte 257. A gzip or zstd file among the first few is a compressed layer.

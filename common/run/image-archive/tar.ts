@@ -144,7 +144,8 @@ export async function* inBlocks(
   bytes: number,
   firstBytes: number = bytes,
 ): AsyncGenerator<Uint8Array> {
-  let [parts, left] = [new Array<Uint8Array>(), firstBytes];
+  let parts = new Array<Uint8Array>();
+  let left = firstBytes;
   for await (const chunk of chunks) {
     parts.push(chunk);
     if ((left -= chunk.length) > 0) continue;

@@ -36,7 +36,8 @@ export function ServicePage({
   const { mayReadLogs } = useSession();
   const { data: details } = useLive<Service>(`/services/${ID}`, ID);
   const tasks = useLive<readonly Task[]>(`/tasks?${filters({ service: [ID] })}`, ID);
-  const [health, rollout] = [serviceHealth(service), rolloutHealth(service)];
+  const health = serviceHealth(service);
+  const rollout = rolloutHealth(service);
   const stack = details?.Spec.Labels?.[stackNamespaceLabel];
   const [warnings, setWarnings] = useState<readonly string[]>([]);
   return (

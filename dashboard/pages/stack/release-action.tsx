@@ -19,7 +19,8 @@ export function ReleaseAction(props: ReleaseCall & Omit<ActionProps, 'run'>): VN
   const { path, request, children, ...action } = props;
   const { client } = useSession();
   const run = async (form: FormData): Promise<void> => {
-    const [Basis, Lookups] = [form.get('basis'), form.get('lookups') ?? undefined];
+    const Basis = form.get('basis');
+    const Lookups = form.get('lookups') ?? undefined;
     if (Basis === null) throw new Error('there is no plan to carry out');
     await client.post(path, { ...request, Basis, Lookups, Answers: form.getAll('answer') });
   };

@@ -41,7 +41,8 @@ function vipRefusals(limit: RequestLimit, { labels }: ServiceSpec): Refusal[] {
   const { view, stack } = limit;
   return (labels.get(ComposeLabel.vip)?.split(',').filter(Boolean) ?? []).flatMap((entry) => {
     const [network = '', address = ''] = entry.split('=').map((part) => part.trim());
-    const [row, refusals] = [networkOf(view, network), networkRefusals(limit, network)];
+    const row = networkOf(view, network);
+    const refusals = networkRefusals(limit, network);
     if (refusals.length > 0 || row === undefined || parseIpv4(address) === undefined)
       return refusals;
     if (

@@ -23,7 +23,8 @@ const imageId = /^(?:sha256:[\da-f]*|[\da-f]+)$/;
 export function imageRefusals(limit: RequestLimit, { task }: ServiceSpec): Refusal[] {
   const { view, scope } = limit;
   const { image = '', registryAuth = '' } = task?.container ?? {};
-  const [key, repository] = ['image', repositoryOf(image)];
+  const key = 'image';
+  const repository = repositoryOf(image);
   if (isAllowed(limit, image)) return [];
   if (
     imageId.test(image) ||

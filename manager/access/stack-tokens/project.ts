@@ -90,7 +90,8 @@ function newParts(
 function linkRefusals(limit: RequestLimit, { groupFacts }: ProjectService): Refusal[] {
   return (groupFacts?.Links ?? []).flatMap(({ Network, Role }) => {
     if (!Network) return [];
-    const [row, refusals] = [networkOf(limit.view, Network), networkRefusals(limit, Network)];
+    const row = networkOf(limit.view, Network);
+    const refusals = networkRefusals(limit, Network);
     if (
       refusals.length > 0 ||
       Role === 'guest' ||

@@ -117,11 +117,13 @@ function* reservedSets(
     yield [id, newEndpointSet({ serviceId: id, serviceName: id, version: view.revision, route })];
   }
   for (const row of view.rows(Table.stacks)) {
-    const [serviceId, names] = [`${reservedKey}/${row.id}`, declaredNames(row)];
+    const serviceId = `${reservedKey}/${row.id}`;
+    const names = declaredNames(row);
     const declared = { serviceId, version: view.revision, stack: row.id, declaredNames: names };
     if (names.length > 0) yield [serviceId, newEndpointSet(declared)];
     for (const { name, networkIds } of reservedNames(view, row)) {
-      const [id, serviceName] = [`${reservedKey}/${row.id}/${name}`, `${row.id}_${name}`];
+      const id = `${reservedKey}/${row.id}/${name}`;
+      const serviceName = `${row.id}_${name}`;
       const networks = [...new Set(networkIds)].map((networkId) =>
         newServiceNetwork({ networkId }),
       );

@@ -26,7 +26,8 @@ export class NodeClocks {
 
   /** What the node's clock shows now, or 0 if that is unknown. */
   wallMsOf(nodeId: string): number {
-    const [reading, nowMs] = [this.#readings.get(nodeId), this.#clock.nowMs()];
+    const reading = this.#readings.get(nodeId);
+    const nowMs = this.#clock.nowMs();
     if (reading === undefined || nowMs > reading.untilMs) return 0;
     return Math.min(Math.floor(reading.offsetMs + nowMs), Number.MAX_SAFE_INTEGER);
   }

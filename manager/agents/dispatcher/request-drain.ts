@@ -22,7 +22,8 @@ export function requestDrainOf(view: StoreView, task: TaskRow): RequestDrain | u
   const { spec } = task.revision;
   const [port, ...more] = routePorts(spec);
   if (port === undefined || isLive(task)) return undefined;
-  const [service, ingress] = [view.service(task.serviceId), ingressId(view)];
+  const service = view.service(task.serviceId);
+  const ingress = ingressId(view);
   const address = ingress && addressOn(task, ingress);
   if (address === undefined || task.slot === 0) return undefined;
   const isSurplus = task.desiredState === TaskState.remove;

@@ -79,7 +79,8 @@ export class TrafficExchange implements TrafficServer {
 
   failingRoutes(): FailingRoute[] {
     const { clock } = this.#parts;
-    const [view, nowMs] = [this.#parts.view(), clock.nowMs()];
+    const view = this.#parts.view();
+    const nowMs = clock.nowMs();
     return this.#failing.list(view, nowMs, clusterNowMs(view, clock.wallMs()));
   }
 
@@ -193,7 +194,8 @@ export class TrafficExchange implements TrafficServer {
   }
 
   #record(origin: TrafficOrigin, report: TrafficReport | undefined): void {
-    const [view, nowMs] = [this.#parts.view(), this.#parts.clock.nowMs()];
+    const view = this.#parts.view();
+    const nowMs = this.#parts.clock.nowMs();
     if (nowMs - this.#prunedMs >= pruneEveryMs) {
       this.#prunedMs = nowMs;
       this.#table.prune(view);

@@ -87,7 +87,8 @@ export class CpuWatch {
     reports: readonly (ServiceUsageReport | undefined)[],
     startUps: StartUps,
   ): { readonly running: number; readonly starting: number } {
-    const [view, wallMs] = [this.#parts.view(), this.#parts.clock.wallMs()];
+    const view = this.#parts.view();
+    const wallMs = this.#parts.clock.wallMs();
     const percents = new Map(
       reports.flatMap((one) => one?.taskCpu ?? []).map((one) => [one.taskId, percentOf(one)]),
     );

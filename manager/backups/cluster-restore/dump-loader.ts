@@ -141,7 +141,8 @@ export class DumpLoader {
       );
     }
     await this.#writer.write((now) => {
-      const [restore, stored] = [clusterRestore(now), pendingDumpOf(now, name)];
+      const restore = clusterRestore(now);
+      const stored = pendingDumpOf(now, name);
       if (restore === undefined || stored?.load.operationId !== load.operationId) return undefined;
       const scope = { view: now, restore, nowMs: this.#writer.nowMs };
       return error === undefined

@@ -80,7 +80,8 @@ export function separateFromOriginal(
 }
 
 function currentState({ store }: BackupState): BackupState {
-  const [cluster, authority] = [store.view.cluster(), store.view.authority()];
+  const cluster = store.view.cluster();
+  const authority = store.view.authority();
   if (cluster === undefined || authority === undefined) throw backupDamaged('it holds no cluster');
   return { store, cluster, authority };
 }

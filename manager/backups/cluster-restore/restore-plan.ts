@@ -218,7 +218,8 @@ function volumeWarnings(
   { row, snapshots, chosen }: SurveyedVolume,
   { localVolumes }: RestoreSetting,
 ): readonly string[] {
-  const [what, newest] = [describeVolume(row.id), snapshots.findLast((one) => !isExtraDump(one))];
+  const what = describeVolume(row.id);
+  const newest = snapshots.findLast((one) => !isExtraDump(one));
   if (chosen === undefined || newest === undefined) return [];
   const other = (id: string): string =>
     `run "shoal volume restore ${shellQuote(row.id)} ${id}" afterwards`;

@@ -30,7 +30,8 @@ export async function expireContents(
   signal: AbortSignal,
 ): Promise<HousekeepingOutcome> {
   const { view } = parts.proposer;
-  const [nowMs, series] = [parts.clock.wallMs(), view.clusterId() ?? ''];
+  const nowMs = parts.clock.wallMs();
+  const series = view.clusterId() ?? '';
   const { success, skippedHousekeeping } = backupRepository(view)?.backups ?? {};
   const isNewDay = Math.floor((success?.atMs ?? nowMs) / dayMs) < Math.floor(nowMs / dayMs);
   if (!isNewDay && skippedHousekeeping === undefined) return {};

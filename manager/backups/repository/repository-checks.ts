@@ -180,7 +180,8 @@ export class RepositoryChecks {
     { taken = '', extraDump = '', suspects, retriesRepair = false, accepted }: CheckOptions,
     signal: AbortSignal,
   ): Promise<CheckedRepository> {
-    const [place, stored] = [this.#place(kind), success?.snapshot ?? ''];
+    const place = this.#place(kind);
+    const stored = success?.snapshot ?? '';
     const last = checkedRepository(this.stored, kind);
     const known = last?.damage ?? newRepositoryDamage();
     const corruptFiles = [...known.corruptFiles, ...(suspects?.get(kind) ?? [])].slice(

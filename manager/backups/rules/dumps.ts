@@ -92,7 +92,8 @@ export function dumpGap(
   } = dump;
   if (load.operationId !== '' || (command !== '' && loadFailures(dump) < loadAttemptsMax))
     return undefined;
-  const [service, row] = [dump.service.current.spec.name, volumeRow(view, name)];
+  const service = dump.service.current.spec.name;
+  const row = volumeRow(view, name);
   const successor = row && successorOf(view, row);
   const giveUp =
     load.isOwnCopy && row

@@ -15,7 +15,8 @@ export function lostBackup(
   view: StoreView,
   { backups, operation }: BackedUp = {},
 ): { readonly place: string; readonly isRemoved: boolean } | undefined {
-  const [success, repository] = [backups?.success, backupRepository(view)];
+  const success = backups?.success;
+  const repository = backupRepository(view);
   if (success?.storageNode === undefined || repository === undefined) return undefined;
   // A restored cluster has read the location without its former nodes.
   if (success.atMs <= (repository.restore?.startedAtMs ?? 0)) return undefined;

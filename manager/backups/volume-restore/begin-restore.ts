@@ -108,7 +108,9 @@ export class RestoreStarter {
     { Name, Snapshot, DryRun }: RestoreRequest,
     signal: AbortSignal,
   ): Promise<readonly BackupSnapshot[]> {
-    const [key, atMs, last] = [`${node.id}/${Name}`, this.#parts.wallMs(), this.#listed];
+    const key = `${node.id}/${Name}`;
+    const atMs = this.#parts.wallMs();
+    const last = this.#listed;
     this.#listed = undefined;
     const isRecent = last?.key === key && Math.abs(atMs - last.atMs) < listingKeepMs;
     if (isRecent && !DryRun && last.snapshots.some(({ id }) => id === Snapshot))

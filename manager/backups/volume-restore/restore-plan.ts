@@ -106,7 +106,8 @@ function planPath(view: StoreView, plan: Omit<RestorePlan, 'consequences'>): Res
 
 /** True if a restore on the node replaces data and can be undone. */
 export function keepsReplaced(view: StoreView, name: string, node: NodeRow): boolean {
-  const [row, copy] = [volumeRow(view, name), copyOn(node, name)];
+  const row = volumeRow(view, name);
+  const copy = copyOn(node, name);
   if (copy?.empty !== false) return false;
   return row === undefined || row.home.nodeId === node.id || standingOf(row, copy) !== 'partial';
 }
@@ -252,7 +253,8 @@ function newestFor(
   snapshots: readonly BackupSnapshot[],
   content: SnapshotQuery['content'],
 ): BackupSnapshot | undefined {
-  const [before, newest] = [snapshots.at(-2), snapshots.at(-1)];
+  const before = snapshots.at(-2);
+  const newest = snapshots.at(-1);
   if (content !== 'command') return snapshots.findLast((one) => !isExtraDump(one)) ?? newest;
   return newest?.fileName === '' && before !== undefined && isExtraDump(before) ? before : newest;
 }

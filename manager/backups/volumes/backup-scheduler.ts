@@ -56,7 +56,7 @@ const checkSleepMaxMs = 3_600_000;
 /** A scheduled backup waits this long after a move or a restore, so that the tasks have started and the client has seen its end. */
 const settleMs = 30_000;
 
-/** The cluster's row has the level, whose rise can make a backup urgent. */
+/** The cluster's row has the level, whose rise changes what a backup of the cluster records. */
 const watched: readonly Table[] = [
   Table.clusters,
   Table.volumes,
@@ -224,7 +224,8 @@ export class BackupScheduler {
 
   /** True while the volume has another operation. The backup waits for releases and jobs later, as an operation of its own. */
   #hasToWait(name: string): boolean {
-    const [view, row] = [this.#view, volumeRow(this.#view, name)];
+    const view = this.#view;
+    const row = volumeRow(this.#view, name);
     if (!begunOperation(row) && backupMethod(view, name).mode !== 'stop') return false;
 
     return rulingOn(view, onVolumes(view, 'backup', [name]), this.#writer.nowMs).awaited.some(

@@ -55,7 +55,8 @@ export function lowerToDefault(
     const isLowered = former.includes(formatRetention(promised)) && lowersRetention(promised, next);
     return isLowered ? [volume.id] : [];
   });
-  const [names, rest] = [all.slice(0, limits.setOps - 1), all.slice(limits.setOps - 1)];
+  const names = all.slice(0, limits.setOps - 1);
+  const rest = all.slice(limits.setOps - 1);
   const stored = names.flatMap((name) => storedBackups(view, name) ?? []);
   const warnings = [];
   if (names.length > 0)

@@ -184,7 +184,8 @@ export class VolumeBackups {
   ): Promise<BackupResult> {
     const { id: name, home } = volume;
     const { lineage, generation, hadData } = home;
-    const [series, isManual] = [seriesOf(volume), this.#isManual(volume)];
+    const series = seriesOf(volume);
+    const isManual = this.#isManual(volume);
     const job = { name, lineage, generation, hadData, series, isManual, ...fields };
     const jobs = NodeJobs.ofVolume(this.#parts, node, name);
     const withoutParent = distrustsParent(volume.backups);

@@ -148,7 +148,8 @@ export class PeerSender {
 
   /** A gap in the requests, as from a pause of this process, starts the count again. */
   #noteRequest(): void {
-    const [asked, lastMs] = [this.#asked, performance.now()];
+    const asked = this.#asked;
+    const lastMs = performance.now();
     const isRepeated = asked !== undefined && lastMs - asked.lastMs < peerSilentMs;
     this.#asked = { firstMs: isRepeated ? asked.firstMs : lastMs, lastMs };
   }

@@ -99,7 +99,8 @@ export function withCaUpdate(
 }
 
 function requireState(view: StoreView): IssuingState {
-  const [cluster, authority] = [view.cluster(), view.authority()];
+  const cluster = view.cluster();
+  const authority = view.authority();
   if (cluster !== undefined && authority !== undefined) return { cluster, authority };
   throw new ShoalError('notFound', 'the cluster has no authority');
 }

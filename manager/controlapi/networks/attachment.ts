@@ -182,7 +182,8 @@ function freeAddress(view: StoreView, network: NetworkRow, { id, cursors }: Atta
 function requestedAddress(view: StoreView, network: NetworkRow, text: string): string {
   const { name } = network.spec;
   const { subnet: cidr = '', gateway = '' } = network.allocation ?? {};
-  const [address, subnet] = [parseIpv4(text), parseCidr(cidr)];
+  const address = parseIpv4(text);
+  const subnet = parseCidr(cidr);
   if (address === undefined) throw invalid(`invalid IPv4 address: ${text.slice(0, 64)}`);
   if (subnet === undefined) throw new ShoalError('conflict', `network ${name} has no subnet yet`);
   if (address <= firstAddress(subnet) || address >= lastAddress(subnet)) {

@@ -30,7 +30,8 @@ export function keepMachineChange(
 }
 
 function keptMachine(view: StoreView, node: NodeRow, ref: string): NodeMachines {
-  const [name, others] = [nodeName(node), otherMachines(node)];
+  const name = nodeName(node);
+  const others = otherMachines(node);
   if (others.length === 0)
     throw new ShoalError('failedPrecondition', `only one machine has the identity of node ${name}`);
   // The status has the former holder's address until the new one has registered.

@@ -61,7 +61,8 @@ export function pushedVersion(
 
 /** The newest version that is not another stack's build. A row stored by 0.5.0 or earlier names only the first of two stacks that built an image. */
 function ownVersion(view: StoreView, tag: string, user: ImageUser): ImageVersion | undefined {
-  const [versions, { stack }] = [versionsFor(view, tag, user), user];
+  const versions = versionsFor(view, tag, user);
+  const { stack } = user;
   const own = versions.filter((one) => one.stack === stack || one.stack === '');
   const isUnrecorded = ({ imageId }: ImageVersion): boolean =>
     own.every((one) => one.imageId !== imageId) &&

@@ -31,7 +31,8 @@ export function keepingAddresses(
   spec: ServiceSpec,
   current: ServiceSpec | undefined,
 ): ServiceSpec {
-  const [given, stored] = [addressEntries(spec.labels), addressEntries(current?.behaviours)];
+  const given = addressEntries(spec.labels);
+  const stored = addressEntries(current?.behaviours);
   const used = given.filter((text) => !stored.includes(text) || namesPort(text, spec));
   const pruned = used.length < given.length ? withAddressEntries(spec, used) : spec;
   return withAddresses(view, pruned, (port, named) => {

@@ -30,7 +30,8 @@ export function checkLabels(spec: ServiceSpec, current: ServiceSpec | undefined)
   const isChanged = (name: string): boolean => !keepsLabels([name], spec, current);
   for (const [name, value] of labels) {
     if (serviceLabels.get(name)?.hasParser === true || !isChanged(name)) continue;
-    const [word, parse] = [value.trim().toLowerCase(), retentionParsers.get(name)];
+    const word = value.trim().toLowerCase();
+    const parse = retentionParsers.get(name);
     if (!isAllowedWord(name, word) || (parse && parse(word) === undefined))
       throw labelValueError(name, value);
   }

@@ -66,7 +66,8 @@ function orderWarning(spec: ServiceSpec): string | undefined {
 }
 
 function scaleWarning(spec: ServiceSpec, pending: string | undefined): string | undefined {
-  const [slot, mount] = [firstSlotOf(spec), sharedByReplicas(spec)];
+  const slot = firstSlotOf(spec);
+  const mount = sharedByReplicas(spec);
   if (slot === undefined || mount === undefined) return undefined;
   if (pending !== undefined) return pending;
   return `only replica ${slot} stays with the data of ${describeVolume(mount.name)}, and the others use separate copies on other nodes or stay pending: set the label ${policyLabel} to shared or per-node to choose`;

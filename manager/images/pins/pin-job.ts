@@ -177,7 +177,8 @@ function pinWrite(
   { id: serviceId, current }: ServiceRow,
   spec: ImagePinSpec | 'local',
 ): Write | undefined {
-  const [id, row] = [pinKey(current.spec), pinOf(view, current.spec)];
+  const id = pinKey(current.spec);
+  const row = pinOf(view, current.spec);
   if (row?.spec.digest || view.service(serviceId)?.current.version !== current.version)
     return undefined;
   const facet = { ...homeOf.imagePinSpec, key: id };

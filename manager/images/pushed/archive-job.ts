@@ -44,7 +44,8 @@ export async function keepImagesArchived(
   const { proposer, clock } = parts;
   using wakeup = wakeOn(parts.subscribe, watched);
   const missed = new MissedDrops();
-  let [planned, dueMs] = ['', 0];
+  let planned = '';
+  let dueMs = 0;
   /** The nodes of the last pass, if it knew no pushed image. A join then concerns only the new node. */
   let asked = new Set<NodeId>();
   while (!signal.aborted) {

@@ -33,10 +33,8 @@ type Named = Readonly<Record<'stack' | 'tag', string>>;
 
 /** Negative for an unrelated image. A pipeline may give each build its own tag, so the repository counts too. */
 function distanceOf(left: Named, right: Named): number {
-  const [isSameName, isSameStack] = [
-    repositoryOf(left.tag) === repositoryOf(right.tag),
-    left.stack === right.stack,
-  ];
+  const isSameName = repositoryOf(left.tag) === repositoryOf(right.tag);
+  const isSameStack = left.stack === right.stack;
   const serviceOf = ({ stack, tag }: Named): string => repositoryOf(tag).replace(`${stack}-`, '');
   return [
     isSameStack && left.tag === right.tag,

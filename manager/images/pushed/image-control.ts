@@ -114,7 +114,8 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
   }
 
   async upload(context: RequestContext, request: ImageUpload): Promise<Push> {
-    const [{ imageId, from: sourceId }, { signal }] = [request, context];
+    const { imageId, from: sourceId } = request;
+    const { signal } = context;
     const ended = new AbortController();
     const stored = (platform: string): void => {
       const image = `${canonicalTag(request.image)}@${imageId}`;

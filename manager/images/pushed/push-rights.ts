@@ -47,7 +47,8 @@ export function layerRights(
   context: RequestContext,
   pushed: { readonly stack: string; readonly tag: string },
 ): LayerRights {
-  const [{ scope }, { stack }] = [context, pushedFor(view, context, pushed)];
+  const { scope } = context;
+  const { stack } = pushedFor(view, context, pushed);
   if (scope === undefined) return { IsAdmin: true };
   const own = view
     .rows(Table.pushedImages)

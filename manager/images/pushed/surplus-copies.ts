@@ -18,9 +18,11 @@ import { platformOf } from './image-copies.ts';
 import { neededImages, serviceSpecs } from './needed-images.ts';
 
 /** While a pushed image waits for its first release, all its copies stay for an hour, and one for a day. */
-const [hourMs, dayMs] = [3_600_000, 86_400_000];
+const hourMs = 3_600_000;
+const dayMs = 86_400_000;
 /** The nodes that are asked for one image, and their time to respond. */
-const [askedMax, deadlineMs] = [8, 2000];
+const askedMax = 8;
+const deadlineMs = 2000;
 
 interface Query {
   readonly view: StoreView;

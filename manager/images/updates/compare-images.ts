@@ -58,7 +58,8 @@ async function nextBuild(
   { group, digest }: Move,
   deadlineMs: number,
 ): Promise<ImageBuild> {
-  const [channel, options] = [nodes.channelTo(task.nodeId), { signal: nodes.signal, deadlineMs }];
+  const channel = nodes.channelTo(task.nodeId);
+  const options = { signal: nodes.signal, deadlineMs };
   const image = `${group.tag}@${digest}`;
   await imageFetchesClient(channel).fetchImage(
     { ...fetchRequestOf(nodes.view, group.spec), image },

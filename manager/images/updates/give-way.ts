@@ -17,7 +17,8 @@ export function yieldingRelease(view: StoreView, stack: string): Release | undef
 
 /** @throws ShoalError `conflict` if the release has moved on */
 export function yieldChange(view: StoreView, name: string, nowMs: number): Change<void> {
-  const [stack, release] = [view.row(Table.stacks, name), yieldingRelease(view, name)];
+  const stack = view.row(Table.stacks, name);
+  const release = yieldingRelease(view, name);
   if (!stack || !release) throw stalePlan(name);
   const fault = faultWith('', unchangedBecause('it gave way to a deploy'));
   const failed = afterFailure(view, release, fault, nowMs);

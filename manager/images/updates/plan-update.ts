@@ -58,10 +58,8 @@ export function projectOfUpdate(
 }
 
 export function goalOfUpdate({ stored, draft }: PlanContext, moves: readonly Move[]): Goal {
-  const [stack, all] = [
-    stored.row(Table.stacks, draft.stack),
-    updatedServices(stored, draft.stack),
-  ];
+  const stack = stored.row(Table.stacks, draft.stack);
+  const all = updatedServices(stored, draft.stack);
   const isStale = ({ row }: TagMember): boolean =>
     stored.service(row.id)?.current.version !== row.current.version;
   if (moves.some(({ group }) => group.members.some(isStale))) throw stalePlan(draft.stack);
@@ -110,7 +108,9 @@ export function stoppedErrors(view: StoreView, planned: Planned): readonly PlanN
 /** Says why a schedule may not release the plan. */
 export function whyUnattended(view: StoreView, planned: Planned): string | undefined {
   const { plan, checkpoint } = planned;
-  const [[error], [question], [job]] = [plan.Errors, plan.Questions, jobsOf(view, planned)];
+  const [error] = plan.Errors;
+  const [question] = plan.Questions;
+  const [job] = jobsOf(view, planned);
   if (error) return [error.Service, error.Message].filter(Boolean).join(': ');
   if (question) return question.Text;
   const scope = checkpointScope(view, plan.Stack);

@@ -157,15 +157,14 @@ export class UpdateScheduler {
   }
 
   #dueMoves(): readonly DueMove[] {
-    const [
-      {
-        proposer: { view },
-        calendar,
-      },
-      { nowMs },
-    ] = [this.#parts, this.#writer];
+    const {
+      proposer: { view },
+      calendar,
+    } = this.#parts;
+    const { nowMs } = this.#writer;
     return watchedGroups(view).flatMap((group) => {
-      const [image, stack] = [dueImage(view, group, nowMs), view.row(Table.stacks, group.stack)];
+      const image = dueImage(view, group, nowMs);
+      const stack = view.row(Table.stacks, group.stack);
       if (
         !image ||
         !stack ||

@@ -68,7 +68,8 @@ export class UpdateControl implements UpdateApi {
 
   async check(caller: ReleaseCaller, stack: string): Promise<readonly ServiceImage[]> {
     const groups = await this.#groups(caller.context, stack);
-    const [nodes, { nodeId = '' }] = [this.#planner.nodes(caller.context), this.#parts];
+    const nodes = this.#planner.nodes(caller.context);
+    const { nodeId = '' } = this.#parts;
     const [lookups, newer] = await Promise.all([
       this.#lookUp(groups, (image, auth) => caller.lookUpImage(image, auth, true)),
       Promise.all(groups.map((group) => findNewerTags(nodes, nodeId, group))),
@@ -78,17 +79,16 @@ export class UpdateControl implements UpdateApi {
   }
 
   async update(caller: ReleaseCaller, name: string, request: UpdateRequest): Promise<ReleaseStart> {
-    const [{ context }, { view }] = [caller, this.#parts.proposer];
+    const { context } = caller;
+    const { view } = this.#parts.proposer;
     const groups = chosenGroups(
       view,
       name,
       await this.#groups(context, name),
       request.Services ?? [],
     );
-    const [staging, stack] = [
-      await this.#planner.staging(context, name),
-      updatableStack(view, name),
-    ];
+    const staging = await this.#planner.staging(context, name);
+    const stack = updatableStack(view, name);
     const lookups = new PlanLookups(staging, name, request.Lookups);
     const found = await this.#lookUp(groups, (image, auth) =>
       lookups.ask(caller, image, auth, true),
@@ -145,7 +145,8 @@ export class UpdateControl implements UpdateApi {
     moves: readonly Move[],
     confirm: (view: StoreView) => void,
   ): Promise<string | undefined> {
-    const [{ context }, { proposer, streams }] = [caller, this.#parts];
+    const { context } = caller;
+    const { proposer, streams } = this.#parts;
     const project = projectOfUpdate(stack, stack.memory.updates?.checkpoint ? undefined : 'auto');
     const bare = await this.#plan(caller, stack, moves, project);
     const planned = await expectCheckpoint(
@@ -208,7 +209,8 @@ export class UpdateControl implements UpdateApi {
     stack: string,
     found: readonly (Move & Lookup)[],
   ): Promise<readonly TagGroup[]> {
-    const [{ view }, nowMs] = [this.#parts.proposer, Math.floor(this.#planner.nowMs())];
+    const { view } = this.#parts.proposer;
+    const nowMs = Math.floor(this.#planner.nowMs());
     if (found.length > 0 && view.row(Table.stacks, stack))
       await submitAnyway(this.#parts, context, (now) => ({
         ...lookupsDraft(now, stack, found, nowMs),
@@ -258,10 +260,8 @@ function chosenGroups(
   const chosen = names.map((name) => {
     const isMeant = (one: TagMember): boolean =>
       one.name === name || one.row.current.spec.name === name;
-    const [group, all] = [
-      groups.find(({ members }) => members.some(isMeant)),
-      updatedServices(view, stack),
-    ];
+    const group = groups.find(({ members }) => members.some(isMeant));
+    const all = updatedServices(view, stack);
     if (group) return group;
     throw all.some(isMeant)
       ? invalid(

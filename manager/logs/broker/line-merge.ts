@@ -111,7 +111,10 @@ export class LineMerge {
    */
   waitMs(nowMs: number, awaitsEnds: boolean): number {
     if (this.#bytes === 0) return Infinity;
-    let [historyMs, oldestMs, hasIdle, hasFull] = [0, nowMs, false, false];
+    let historyMs = 0;
+    let oldestMs = nowMs;
+    let hasIdle = false;
+    let hasFull = false;
     for (const source of this.#sources.values()) {
       const [first] = source.batches;
       oldestMs = Math.min(oldestMs, first?.arrivedMs ?? nowMs);

@@ -23,7 +23,8 @@ export function tasksWithNewKeeping(
   nodeId: NodeId,
 ): readonly TaskRow[] {
   if (table !== Table.services || before === undefined || after === undefined) return [];
-  const [was, is] = [before.current.spec.behaviours, after.current.spec.behaviours];
+  const was = before.current.spec.behaviours;
+  const is = after.current.spec.behaviours;
   if (Object.values(LogLabel).every((name) => was.get(name) === is.get(name))) return [];
   return view.tasksOfService(after.id).filter((task) => task.nodeId === nodeId);
 }

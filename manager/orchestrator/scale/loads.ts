@@ -37,7 +37,8 @@ export function loadsOf(
         isComplete: isComplete && windowMs === fullMs,
       };
     };
-    const [burst, steady] = [averages(burstWindowMs), averages(steadyWindowMs)];
+    const burst = averages(burstWindowMs);
+    const steady = averages(steadyWindowMs);
     const { isComplete } = steady;
     for (const [kind, target] of [
       ['requests', requests],

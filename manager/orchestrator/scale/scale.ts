@@ -69,7 +69,8 @@ export class ScaleDecider implements Decider {
   decide(view: StoreView, key: string, time: DecideTime, budget: Budget): Decision {
     const scope = parseKey(key);
     const service = scope && view.service(scope.serviceId);
-    const [settings, replicas] = [service?.current.spec.scaling, service && replicasOf(service)];
+    const settings = service?.current.spec.scaling;
+    const replicas = service && replicasOf(service);
     if (service === undefined || settings === undefined || replicas === undefined) {
       this.#memories.delete(key);
       this.#catchUps.delete(key);

@@ -77,7 +77,8 @@ function hasImage(task: TaskRow): boolean {
 function compare(before: ServiceSpec, after: ServiceSpec): Difference {
   const isDirty = !isSameVersion(before, after);
   if (before.task === after.task) return { isDirty, isElsewhere: false, isLogin: false };
-  const [old, now] = [before.task ?? newTaskSpec(), after.task ?? newTaskSpec()];
+  const old = before.task ?? newTaskSpec();
+  const now = after.task ?? newTaskSpec();
   return {
     isDirty,
     isElsewhere: !equalBytes(placementBytes(old), placementBytes(now)),

@@ -142,7 +142,9 @@ export class UpdateWatch {
     const { traffic, specVersion } = status;
     if (traffic === undefined || !isJudged(status)) return [];
     const { disturbances } = this.#source;
-    const [view, service, now] = [this.#view, this.#service, this.#now];
+    const view = this.#view;
+    const service = this.#service;
+    const now = this.#now;
     const { startedAtMs, lastOld, maxErrors } = traffic;
     const inquiry = {
       view,
@@ -276,8 +278,11 @@ export class UpdateWatch {
       const figures = this.#fresh(status, windowMs);
       return { attempts: servedIn(figures) + figures[kind], failures: figures[kind] };
     };
-    const [spanMs, isStall] = [lastingMs[kind], kind === 'newlyStalled'];
-    const [recent, all, old] = [sample(recentMs), sample(Infinity), this.#old(status, spanMs)];
+    const spanMs = lastingMs[kind];
+    const isStall = kind === 'newlyStalled';
+    const recent = sample(recentMs);
+    const all = sample(Infinity);
+    const old = this.#old(status, spanMs);
     const totals = [recent, sample(trafficWindowMsMax), all];
     // A client that still waits sends no second request.
     if (isStall && this.#fresh(status, Infinity).hanging > 0)
@@ -399,6 +404,7 @@ function worseForMs(windows: readonly Sides[], lastOld: Sample, limit: number): 
 }
 
 function causeOf({ fresh, old }: Sides, limit: number): string {
-  const [failures, attempts] = [Math.round(fresh.failures), Math.round(fresh.attempts)];
+  const failures = Math.round(fresh.failures);
+  const attempts = Math.round(fresh.attempts);
   return `the new tasks failed ${failures} of ${attempts} requests (${percentText(shareOf(fresh))}, old tasks ${percentText(shareOf(old))}, allowed difference ${percentText(limit)})`;
 }

@@ -27,7 +27,8 @@ export function withSettings(before: NotifierSpec, settings: NotifierSettings): 
     throw invalid('a mail server, --from and --to need --type email');
   checkUrl(url);
   const holdMs = Hold === undefined ? before.holdMs : holdMsOf(type, Hold);
-  const [events, stacks] = [[...new Set(Events)], [...new Set(Stacks)]];
+  const events = [...new Set(Events)];
+  const stacks = [...new Set(Stacks)];
   const spec = { ...before, url, mailFrom, mailTo, holdMs, events, stacks };
   checkSelection(spec);
   return spec;

@@ -47,7 +47,8 @@ export class EventRecorder implements Disposable {
 
   #record(events: readonly StoreEvent[], incarnation: number): void {
     const { store, describe } = this.#parts;
-    const [clusterId, timeMs] = [store.view.clusterId() ?? '', store.view.clusterMs];
+    const clusterId = store.view.clusterId() ?? '';
+    const timeMs = store.view.clusterMs;
     let position = { incarnation, revision: events[0]?.revision ?? 0, index: 0 };
     // A forced recovery may undo changes whose events were published.
     if (incarnation !== (this.#incarnation ?? incarnation))

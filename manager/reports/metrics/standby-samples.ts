@@ -33,7 +33,8 @@ const resynced: CollectedSpec = {
 
 /** The series of a volume with a standby. */
 export function* standbySamples(view: StoreView, row: VolumeRow): Generator<Sample> {
-  const [pair, found] = [row.home.standby, shownStandbyState(view, row)];
+  const pair = row.home.standby;
+  const found = shownStandbyState(view, row);
   if (pair === undefined || found === undefined) return;
   const labels = { volume: row.id };
   const nodes = { home: homeName(view, row), standby: standbyName(view, row) };

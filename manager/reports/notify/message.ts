@@ -41,7 +41,8 @@ export function changesMessage(
   changes: Changes,
 ): Notification {
   const { began, ended, verdicts, stored, lost } = changes;
-  let [room, Omitted] = [entriesBytesMax, 0];
+  let room = entriesBytesMax;
+  let Omitted = 0;
   const fits = (entry: object): boolean => {
     room -= utf8Length(JSON.stringify(entry)) + 1;
     if (room < 0) Omitted += 1;

@@ -57,7 +57,8 @@ export class ProblemRecorder {
       ...one,
       Cause: this.#firstCauses.get(one.ID) ?? one.Cause,
     }));
-    const [before, nowMs] = [this.#changedAtMs, this.#writer.nowMs];
+    const before = this.#changedAtMs;
+    const { nowMs } = this.#writer;
     const changed = [...changesOf(proposer.view, problems, nowMs).keys()];
     this.#changedAtMs = new Map(changed.map((id) => [id, before.get(id) ?? nowMs]));
     this.#firstCauses = new Map(

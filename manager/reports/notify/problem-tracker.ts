@@ -58,7 +58,8 @@ export class ProblemTracker {
     const dueAtMs = new Map<string, number>();
     const after = (waitMs: number): number => Math.max(nowMs + waitMs, this.#settledAtMs);
     const beginsAtMs = (problem: Problem): number => {
-      const [other, holdMs] = [counterpartOf(problem), isEvent(problem.ID) ? 0 : row.spec.holdMs];
+      const other = counterpartOf(problem);
+      const holdMs = isEvent(problem.ID) ? 0 : row.spec.holdMs;
       const known = this.#dueAtMs.get(problem.ID);
       const inherited = open.has(other) ? undefined : this.#dueAtMs.get(other);
       // The time under earlier leaders counts, or short terms would hide a problem for ever.

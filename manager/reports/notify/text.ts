@@ -7,7 +7,8 @@ export function clipped(text: string, bytesMax: number): string {
     .toWellFormed()
     .replaceAll(/[\p{Cc}\u2028\u2029\u202A-\u202E\u2066-\u2069]/gu, ' ');
   if (utf8Length(line) <= bytesMax) return line;
-  let [kept, bytes] = ['', utf8Length('…')];
+  let kept = '';
+  let bytes = utf8Length('…');
   for (const character of line) {
     bytes += utf8Length(character);
     if (bytes > bytesMax) break;

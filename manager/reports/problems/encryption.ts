@@ -18,7 +18,8 @@ export function encryptionFindings(sources: ProblemSources): readonly Finding[] 
 }
 
 function stuckSwitch({ view, nowMs }: ProblemSources): readonly Finding[] {
-  const [mesh, hold] = [meshOf(view), holdOf(view, nowMs)];
+  const mesh = meshOf(view);
+  const hold = holdOf(view, nowMs);
   if (hold === undefined) return [];
   return [
     {

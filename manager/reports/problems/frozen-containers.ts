@@ -6,7 +6,8 @@ export function frozenFindings({ view }: ProblemSources): readonly Finding[] {
   return view.nodes().flatMap((node) =>
     frozenContainersOf(node).map((id) => {
       const task = view.tasksOfNode(node.id).find(({ containerId }) => containerId === id);
-      const [short, owner] = [id.slice(0, 12), task ? ` of ${task.revision.spec.name}` : ''];
+      const short = id.slice(0, 12);
+      const owner = task ? ` of ${task.revision.spec.name}` : '';
       return {
         kind: 'container-frozen',
         subject: nodeSubject(node),

@@ -55,7 +55,8 @@ interface Loss extends Pick<Finding, 'cause' | 'nodeIds'> {
 
 function lossOf(view: StoreView, { task }: ServiceSpec): Loss | undefined {
   if (task?.container?.pushedImage !== true) return undefined;
-  const [tag, id] = [canonicalTag(task.container.image), digestOf(task.container.image)];
+  const tag = canonicalTag(task.container.image);
+  const id = digestOf(task.container.image);
   const holders = holdersOfContent(view, { kind: 'image', id, name: tag, services: [] });
   if (!holders.every(isDown) || nodesRunning(view, id).size > 0) return undefined;
   const image = `image ${tag} (${id.slice(7, 19)})`;

@@ -84,7 +84,8 @@ function notReady(
 
 /** Describes a node that is down, and whose name a ready node has. A clone can look like the same machine, so the remedy always warns. */
 function oldEntry(view: StoreView, node: NodeRow): Pick<Finding, 'cause' | 'remedy'> {
-  const [name, holder] = [nodeName(node), node.machines?.holder];
+  const name = nodeName(node);
+  const holder = node.machines?.holder;
   const labels = node.spec.labels.size > 0 ? 'give its labels to the other node, and ' : '';
   return {
     cause:

@@ -77,7 +77,8 @@ function withoutTunnels(view: StoreView): readonly Finding[] {
 
 function losesLargePackets(node: NodeRow, paths: readonly BrokenPath[]): Finding {
   const mtuBytes = Math.min(...paths.map((path) => path.mtuBytes));
-  const [name, peers] = [nodeName(node), nodeList(paths.map(({ peer }) => peer))];
+  const name = nodeName(node);
+  const peers = nodeList(paths.map(({ peer }) => peer));
   const effect = paths.every(isClosed)
     ? 'they exchange no container traffic'
     : 'large transfers hang';

@@ -10,7 +10,8 @@ const stuckAfterMs = 60_000;
 /** Previews that the leader cannot or may not remove. */
 export function previewFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
   return view.rows(Table.stacks).flatMap((stack): Finding[] => {
-    const [{ id }, { preview }] = [stack, stack.releases];
+    const { id } = stack;
+    const { preview } = stack.releases;
     if (preview === undefined || !isVisiblePreview(view, stack) || isRehearsal(view)) return [];
     const about = { kind: 'preview-stuck', subject: { Type: 'stack', ID: id, Name: id } } as const;
     if (isSuspended(view, preview)) {

@@ -41,7 +41,8 @@ const words: Readonly<Record<Exclude<ProxyLimit, 'timeout'>, Words>> = {
 export function refusalFindings({ view, nowMs, refusedClients = [] }: ProblemSources): Finding[] {
   return refusedClients.flatMap((refusal): Finding[] => {
     const { limit, serviceId, client, nodeId, forMs, route: name } = refusal;
-    const [service, node] = [view.service(asId<'service'>(serviceId)), view.node(nodeId)];
+    const service = view.service(asId<'service'>(serviceId));
+    const node = view.node(nodeId);
     const isGone = node === undefined || (serviceId !== '' && service === undefined);
     if (isGone || !isProxyLimit(limit)) return [];
     const subject = service === undefined ? clusterSubject : serviceSubject(service);

@@ -166,7 +166,8 @@ function oldestWaitMs(view: StoreView, volume: string): number {
 /** What the nodes report, unless the state's reason has it. */
 function ofReports(view: StoreView, row: VolumeRow, { reason }: StandbyState): PairFinding[] {
   const { home, standby } = liveReports(view, row);
-  const [here, there] = [homeName(view, row), standbyName(view, row)];
+  const here = homeName(view, row);
+  const there = standbyName(view, row);
   const findings: PairFinding[] = [];
   if (home?.holdsWrites === true)
     findings.push({

@@ -145,7 +145,8 @@ function failedOperation(
 /** Only the client knows the path of an import. */
 function repeatCommand(view: StoreView, id: string, operation: VolumeOperation): string {
   const { kind, importSource, replacedId, snapshot, toNodeId } = operation;
-  const [name, node] = [shellQuote(id), nodeRefOf(view, toNodeId)];
+  const name = shellQuote(id);
+  const node = nodeRefOf(view, toNodeId);
   if (kind === VolumeOperationKind.operationMove) return `move ${name} ${node}`;
   if (importSource !== '') return `import ${name} PATH`;
   if (replacedId !== '') return `restore --undo ${name} ${replacedId}`;

@@ -98,7 +98,8 @@ function secondWriters(view: StoreView, { spec, tasks }: Writer): readonly Write
     .filter(([, here]) => new Set(here.map(({ slot }) => slot)).size > 1)
     .map(([nodeId]) => nodeId);
   return commonMounts(spec).flatMap((mount) => {
-    const [name, database] = [volumeOf(spec, mount), databaseIn(view, spec, mount)];
+    const name = volumeOf(spec, mount);
+    const database = databaseIn(view, spec, mount);
     const home = firstSlotOf(spec) === undefined ? undefined : volumeRow(view, name)?.home;
     const nodes = crowded.filter((id) => database !== undefined || id === home?.nodeId);
     if (nodes.length === 0) return [];

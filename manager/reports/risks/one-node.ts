@@ -17,7 +17,8 @@ export function oneNodeRisks({ view, volumes }: RiskSources): readonly RiskFindi
   const able = view.nodes().filter((node) => whyNoCopy(view, node, 0) === undefined);
   return volumes.flatMap((one) => {
     const { volume, services } = one;
-    const [home, service] = [homeNode(view, volume), services[0]];
+    const home = homeNode(view, volume);
+    const service = services[0];
     if (home === undefined || service === undefined || !able.includes(home)) return [];
     if (volume.home.standby !== undefined || !needsBackup(view, one)) return [];
     // An unchanged copy of shipped files fails over without a standby.

@@ -21,9 +21,12 @@ type Pairs = Iterable<readonly [string, string]>;
  * options may hold passwords, so their values never appear. Registry logins are ignored.
  */
 export function serviceChanges(before: ServiceSpec, after: ServiceSpec): readonly string[] {
-  const [old, now] = [shownOf(before), shownOf(after)];
-  const [oldNames, names] = [namedOf(before), namedOf(after)];
-  const [oldRest, rest] = [restOf(before), restOf(after)];
+  const old = shownOf(before);
+  const now = shownOf(after);
+  const oldNames = namedOf(before);
+  const names = namedOf(after);
+  const oldRest = restOf(before);
+  const rest = restOf(after);
   return [
     ...imageChange(before, after),
     ...Object.keys(now).flatMap((field) => valueChange(field, old[field], now[field])),
@@ -87,7 +90,8 @@ export function keyChanges(
   before: Pairs = [],
   after: Pairs = [],
 ): readonly string[] {
-  const [old, now] = [new Map(before), new Map(after)];
+  const old = new Map(before);
+  const now = new Map(after);
   const keys = [
     ...[...old.keys()].filter((key) => !now.has(key)).map((key) => `-${key}`),
     ...[...now]

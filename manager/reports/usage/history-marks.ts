@@ -24,7 +24,7 @@ const markKinds: Readonly<Record<string, HistoryMark['Kind']>> = {
  * @param node the name of the only node whose crashes and kills count
  */
 export function marksOf(entries: readonly TimelineEntry[], node?: string): readonly HistoryMark[] {
-  const marks = entries.flatMap(({ Kind, Code = '', Actor, Message, Time }) => {
+  const marks = entries.flatMap(({ Kind, Code, Actor, Message, Time }) => {
     const isOwnTask = Kind === 'task' && (node === undefined || Actor === `node:${node}`);
     const kind = Kind === 'service' || isOwnTask ? markKinds[Code] : undefined;
     return kind === undefined ? [] : [{ Time, Kind: kind, Message }];

@@ -25,7 +25,9 @@ export function mergeHistory(
   const sums = (figure: Figure, share: 'hadTasks' | 'hadRequests'): (number | null)[] =>
     Array.from({ length }, (_, index) => {
       if (index < scope.firstPoint) return null;
-      let [sum, isMeasured, isWhole] = [0, false, !scope.hasMissingNodes];
+      let sum = 0;
+      let isMeasured = false;
+      let isWhole = !scope.hasMissingNodes;
       for (const report of reports) {
         const value = measured(report.steps[index]?.[figure]);
         if (value !== null) [sum, isMeasured] = [sum + value, true];

@@ -19,7 +19,8 @@ export function balancingOf(labels: Labels): Balancing | undefined {
 
 /** True when both sets of labels ask for the same balancing. */
 export function isSameBalancing(left: Labels, right: Labels): boolean {
-  const [one, other] = [balancingOf(left), balancingOf(right)];
+  const one = balancingOf(left);
+  const other = balancingOf(right);
   return (
     one?.proxy === other?.proxy &&
     one?.proxyProtocol === other?.proxyProtocol &&

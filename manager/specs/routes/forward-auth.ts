@@ -17,7 +17,8 @@ import { parseIdentityHeaders } from './header-labels.ts';
 
 /** @throws ShoalError `invalidSpec {field}` */
 export function parseForwardAuth(labels: ReadonlyMap<string, string>): ForwardAuth | undefined {
-  const [value, names] = [labels.get(LoginLabel.forwardAuth), labels.get(LoginLabel.headers)];
+  const value = labels.get(LoginLabel.forwardAuth);
+  const names = labels.get(LoginLabel.headers);
   if (value === undefined && names === undefined) return undefined;
   if (value === undefined)
     throw labelError(`label ${LoginLabel.headers} needs the label ${LoginLabel.forwardAuth}`);

@@ -38,10 +38,12 @@ export function continuedRoutes(before: Routes, after: Routes): Succession[] {
 
 /** Pairs the routes that serve each address before and after. A rename or a removed path hands requests to another route. */
 export function successionsByAddress(before: Routes, after: Routes): Succession[] {
-  const [formerAt, nextAt] = [routeLookup(before), routeLookup(after)];
+  const formerAt = routeLookup(before);
+  const nextAt = routeLookup(after);
   return [...before, ...after].flatMap(({ hosts, path }) =>
     hosts.flatMap((host) => {
-      const [was, is] = [formerAt(host, path), nextAt(host, path)];
+      const was = formerAt(host, path);
+      const is = nextAt(host, path);
       return was && is && !is.guards?.redirectFrom.includes(host) ? [[was, is] as const] : [];
     }),
   );
@@ -77,7 +79,8 @@ function lostIdentityHeaders(before: HttpRoute, { guards, rules }: HttpRoute): r
 }
 
 export function successions(from?: ServiceSpec, to?: ServiceSpec): Succession[] {
-  const [before, after] = [routesOf(from), routesOf(to)];
+  const before = routesOf(from);
+  const after = routesOf(to);
   return [...continuedRoutes(before, after), ...successionsByAddress(before, after)];
 }
 

@@ -37,7 +37,8 @@ function parseRedirect(key: string, value: string, routePath: string): Redirect 
   const [, start = '', end = ''] = source.exec(key) ?? [];
   const [, origin = '', path = '', tail = '', query = '', fragment = '', status = '308'] =
     target.exec(value) ?? [];
-  const [isPrefix, keepsRest] = [end === '/*', tail === '/*'];
+  const isPrefix = end === '/*';
+  const keepsRest = tail === '/*';
   if (start + end === '')
     refuse(
       'must name a path such as /old or a prefix such as /old/*, without a query or a pattern',
@@ -48,7 +49,8 @@ function parseRedirect(key: string, value: string, routePath: string): Redirect 
     );
   if (keepsRest && !isPrefix) refuse('has no rest for the * of its target: end it with /*');
   if (!isBelow(start, routePath)) refuse(`is outside the route's path ${routePath}`);
-  const [from, to] = [isPrefix ? start : key, origin + path + (keepsRest ? '' : tail)];
+  const from = isPrefix ? start : key;
+  const to = origin + path + (keepsRest ? '' : tail);
   return newRedirect({ from, isPrefix, to, keepsRest, query, fragment, status: Number(status) });
 }
 

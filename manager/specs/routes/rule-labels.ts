@@ -50,7 +50,8 @@ export function flagOf(labels: Labels, label: string): boolean {
 
 function parsePage(html: string | undefined): string {
   if (html === undefined) return '';
-  const [label, bytes] = [RuleLabel.errorPage, utf8Length(html)];
+  const label = RuleLabel.errorPage;
+  const bytes = utf8Length(html);
   if (bytes > limits.errorPageBytes)
     throw labelError(
       `label ${label}: the page has ${bytes} bytes, but may have at most ${limits.errorPageBytes}`,

@@ -41,7 +41,8 @@ function asUtf8(data: Uint8Array): Uint8Array {
 function parseLine(line: string): RouteUser | string {
   if (utf8Length(line) > maxLineBytes) return `is longer than ${maxLineBytes} bytes`;
   const colon = line.indexOf(':');
-  const [name, rest] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
+  const name = line.slice(0, colon).trim();
+  const rest = line.slice(colon + 1).trim();
   if (colon < 0 || name === '' || rest === '') return 'is not user:password';
   // A comment may follow a hash, but a colon in a password belongs to it.
   const [first = ''] = rest.split(':');

@@ -92,7 +92,8 @@ export class CheckpointKeeper {
   /** The ids of a release's attempts begin with its own, so their copies stay until the outcome is stored. */
   #due(): ReadonlyMap<string, Work> {
     const { view } = this.#parts.proposer;
-    const [due, kept] = [new Map<string, Work>(), new Set<string>()];
+    const due = new Map<string, Work>();
+    const kept = new Set<string>();
     for (const stack of view.rows(Table.stacks)) {
       const release = takingRelease(stack);
       if (release) due.set(release.id, (signal) => this.#settle(stack.id, release, signal));
@@ -163,16 +164,15 @@ export class CheckpointKeeper {
   }
 
   async #storeProgress(name: string, signal: AbortSignal): Promise<void> {
-    const [{ clock, proposer }, marks] = [this.#parts, new ProgressMarks()];
+    const { clock, proposer } = this.#parts;
+    const marks = new ProgressMarks();
     for (;;) {
       await clock.sleep(extensionStepMs, signal);
       const lines = await releaseActivities(this.#parts, proposer.view, name, signal);
       if (lines.filter((line) => marks.advances(line)).length === 0) continue;
       await this.#writer.write((view) => {
-        const [stack, extensions] = [
-          view.row(Table.stacks, name),
-          [newReleaseExtension({ atMs: this.#writer.nowMs })],
-        ];
+        const stack = view.row(Table.stacks, name);
+        const extensions = [newReleaseExtension({ atMs: this.#writer.nowMs })];
         const release = takingRelease(stack);
         return stack && release && checkpointDraft(stack, { ...release, extensions }, {});
       }, signal);

@@ -15,7 +15,8 @@ export async function expectCheckpoint(
   streams: StreamOpener | undefined,
   planned: Planned,
 ): Promise<Planned> {
-  const [{ view, signal }, { checkpoint, plan }] = [nodes, planned];
+  const { view, signal } = nodes;
+  const { checkpoint, plan } = planned;
   if (!streams || !checkpoint || !plan.Checkpoint || plan.Errors.length > 0) return planned;
   const error = (): Error => new ShoalError('timeout', 'the node gave no estimate');
   const limit = { ...nodes, durationMs: deadlines.checkpointEstimateMs, error };

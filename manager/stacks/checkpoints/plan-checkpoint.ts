@@ -35,7 +35,8 @@ const briefAbsenceMs = 300_000;
 
 /** A release that runs a job or takes a one-way step is refused without its checkpoint, so the plan must have its version questions. */
 export function planCheckpoint(view: StoreView, planned: Planned, project: Project): Planned {
-  const [{ plan, services }, mode] = [planned, project.checkpoint];
+  const { plan, services } = planned;
+  const mode = project.checkpoint;
   if (plan.Copy?.Volumes.length)
     return {
       ...planned,

@@ -113,7 +113,8 @@ export async function removeStack(
     return [];
   };
   const work = async (): Promise<StackRemoval> => {
-    const [volumes, seeded] = [volumesOfStack(view, stack), seededByStack(view, stack)];
+    const volumes = volumesOfStack(view, stack);
+    const seeded = seededByStack(view, stack);
     await remember(view, lock, stack, volumes);
     // `docker stack deploy` does not take the lock.
     if (resumed) checkNothingNew(view, stack, resumed);

@@ -107,7 +107,8 @@ function commandChange(
   command: StackCommand,
   ids: readonly string[],
 ): Change<CommandStart> {
-  const [{ verb }, row] = [command, now.row(Table.stacks, stack)];
+  const { verb } = command;
+  const row = now.row(Table.stacks, stack);
   const wanted =
     verb === 'start' || verb === 'restart'
       ? { ...onStack(verb, stack), needs: ids }
@@ -182,7 +183,8 @@ async function authorize(
   caller: ReleaseCaller,
   { id, current }: ServiceRow,
 ): Promise<void> {
-  const [{ spec, version }, { scope }] = [current, caller.context];
+  const { spec, version } = current;
+  const { scope } = caller.context;
   await caller.authorizeSpec(spec);
   const update = { kind: 'update', ref: id, version, spec } as const;
   if (scope) await submitInScope(nodes, scope, update, () => Promise.resolve([]));

@@ -147,6 +147,7 @@ function rewrite(row: TreeRow, fields: Partial<FileTreeSpec>): Write {
 }
 
 function changeOf(reason: string, writes: readonly Write[]): Change<void> {
-  const [reads, ops] = [writes.flatMap((one) => one.reads), writes.flatMap((one) => one.ops)];
+  const reads = writes.flatMap((one) => one.reads);
+  const ops = writes.flatMap((one) => one.ops);
   return { reason, reads, claims: [], ops, result: undefined };
 }

@@ -160,7 +160,8 @@ export class TreeKeeper implements TreeCopies {
       // Only holders are asked for copies, so two managers never wait for each other.
       if (!row.spec.holders.includes(this.#parts.nodeId)) await this.#obtain(row, stream.signal);
       if (form === 'patch') {
-        const [archive, own] = [await archives.load(hash), await this.chunkIds(row, stream.signal)];
+        const archive = await archives.load(hash);
+        const own = await this.chunkIds(row, stream.signal);
         const list = await readAll(stream, maxChunkListBytes);
         const known = readUtf8(list)?.split(',') ?? [];
         for (const part of encodePatch(archive, own, known)) await stream.write(part);

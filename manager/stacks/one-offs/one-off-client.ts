@@ -33,7 +33,9 @@ export async function* followOneOff(
   oneOff: OneOff,
 ): AsyncGenerator<OneOffStatus> {
   const { clock, proposer } = parts;
-  let [shown, changedAtMs, renewedAtMs] = ['', clock.nowMs(), clock.nowMs()];
+  let shown = '';
+  let changedAtMs = clock.nowMs();
+  let renewedAtMs = clock.nowMs();
   try {
     for (;;) {
       const status = statusOf(proposer.view, id);

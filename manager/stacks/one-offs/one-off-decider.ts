@@ -52,7 +52,8 @@ export class OneOffDecider implements Decider {
       return remainingMs({ sinceMs, delayMs: isRemoved ? resultKeptMs : keptMs }, now);
     }
     if (!isAttached) return undefined;
-    const [version, known] = [service.desiredVersion, this.#seen.get(key)];
+    const version = service.desiredVersion;
+    const known = this.#seen.get(key);
     const seen = known?.version === version ? known : { version, atMs: now.nowMs };
     this.#seen.set(key, seen);
     return seen.atMs + deadlines.oneOffLeaseMs - now.nowMs;

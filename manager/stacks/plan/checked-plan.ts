@@ -20,7 +20,8 @@ export async function refusedProject(
   stack: string,
   project: Project,
 ): Promise<Planned | undefined> {
-  const [{ view }, { scope }] = [nodes, caller.context];
+  const { view } = nodes;
+  const { scope } = caller.context;
   if (scope === undefined) return undefined;
   const limit = { view, scope, stack };
   const refusals = projectRefusals(limit, project);
@@ -39,12 +40,10 @@ export async function checkedPlan(
   planned: Planned,
   project: LookedUpProject | undefined,
 ): Promise<Planned> {
-  const [{ view }, { scope }, { services }, stack] = [
-    nodes,
-    caller.context,
-    planned,
-    planned.plan.Stack,
-  ];
+  const { view } = nodes;
+  const { scope } = caller.context;
+  const { services } = planned;
+  const stack = planned.plan.Stack;
   const unplanned = project?.services.filter(
     ({ name }) => !services.some((one) => one.name === name),
   );

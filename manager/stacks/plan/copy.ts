@@ -25,7 +25,8 @@ import type { ServiceRow } from '../../store/rows.ts';
 
 /** Sets `draft.copy` to the stack's next record, and lets the plan's view have the data already. */
 export function planCopy(draft: PlanDraft, project: Project): void {
-  const [{ view, stack: id }, { dataFrom = '', allow = [] }] = [draft, project];
+  const { view, stack: id } = draft;
+  const { dataFrom = '', allow = [] } = project;
   const old = copyOf(view, id);
   const from = dataFrom || (old?.sources[0] ?? '');
   if (project.oneOff !== undefined || (from === '' && allow.length === 0)) return;
@@ -100,7 +101,8 @@ function planVolumes(draft: PlanDraft, project: Project, from: string): Map<stri
   const { view } = draft;
   const { volumes, omitted, obstacle } = checkpointScope(view, from);
   const refuse = (why: string): number => draft.errors.push({ Message: `--data-from: ${why}` });
-  const [pairs, left] = [new Map<string, string>(), omitted.map(({ name }) => name)];
+  const pairs = new Map<string, string>();
+  const left = omitted.map(({ name }) => name);
   for (const { name, nodeId } of obstacle ? [] : volumes) {
     const own = counterpart(draft, project, from, name);
     if (own === undefined || pairs.has(own)) left.push(name);

@@ -17,7 +17,8 @@ export function planData(draft: PlanDraft, transition: Transition): void {
 /** Asks before a release starts what a failed data rollback keeps stopped. */
 export function askAboutHold(draft: PlanDraft, view: StoreView, data?: DataRollback): void {
   const stack = view.row(Table.stacks, draft.stack);
-  const [text, mixed = []] = [heldText(view, stack), stack?.releases.hold?.mixedVolumes];
+  const text = heldText(view, stack);
+  const mixed = stack?.releases.hold?.mixedVolumes ?? [];
   if (!text || (data && mixed.every((one) => data.volumes.some(({ name }) => name === one))))
     return;
   const Text = `${text}. This release starts on the data as it is.`;

@@ -18,7 +18,8 @@ export function checkGuards(
 ): void {
   const staying = services.filter(({ action }) => action !== 'remove');
   const old = ({ before }: ServicePlan): readonly HttpRoute[] => routesOf(before?.current.spec);
-  const [before, after] = [services.flatMap(old), staying.flatMap(({ spec }) => routesOf(spec))];
+  const before = services.flatMap(old);
+  const after = staying.flatMap(({ spec }) => routesOf(spec));
   const pairs = [
     ...staying.flatMap((one) => continuedRoutes(old(one), routesOf(one.spec))),
     ...successionsByAddress(before, after),

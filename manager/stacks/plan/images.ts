@@ -195,7 +195,8 @@ function pendingChoice(
 /** The spec with the image that the service runs now, if that is what its reference names. */
 function keptImage(spec: ServiceSpec, current: ServiceSpec | undefined): ServiceSpec | undefined {
   if (current === undefined || current.task?.container?.pushedImage === true) return undefined;
-  const [wanted, running] = [imageOf(spec), imageOf(current)];
+  const wanted = imageOf(spec);
+  const running = imageOf(current);
   const isSame =
     canonicalTag(wanted) === canonicalTag(running) &&
     ['', digestOf(running)].includes(digestOf(wanted));

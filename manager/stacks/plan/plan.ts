@@ -362,7 +362,8 @@ function volumeNodes(outcomes: readonly TrialOutcome[]): Record<string, string> 
 function planOther(stack: string, before: ServiceRow, { prune, spared }: Goal): ServicePlan {
   const { spec } = before.current;
   const action = prune && !spared.includes(spec.name) ? 'remove' : 'orphan';
-  const [id, name] = [before.id, shortName(stack, spec)];
+  const { id } = before;
+  const name = shortName(stack, spec);
   return {
     id,
     name,

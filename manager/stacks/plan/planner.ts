@@ -164,7 +164,8 @@ export class Planner {
     const names = [...new Set(first.services.flatMap((service) => newPathsOf(view, service)))];
     if (first.plan.Denied === true) return first;
     const channelTo: ClusterApi['channelTo'] = (id) => this.#cluster.channelTo(id);
-    const [{ signal }, specs] = [caller.context, first.services.map(({ spec }) => spec)];
+    const { signal } = caller.context;
+    const specs = first.services.map(({ spec }) => spec);
     const losses = await unreportedLosses({ channelTo }, view, specs, signal);
     if (names.length === 0)
       return losses.size === 0

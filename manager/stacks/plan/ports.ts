@@ -43,10 +43,8 @@ export function withPlannedPorts(draft: PlanDraft, name: string, given: ServiceS
     return chosen;
   });
   if (closing.length > 0) {
-    const [numbers, edits] = [
-      closing.map(numberOf).join(', '),
-      closing.map(openingEdit).join(', '),
-    ];
+    const numbers = closing.map(numberOf).join(', ');
+    const edits = closing.map(openingEdit).join(', ');
     const text = `Port ${numbers} of ${name} is open to everyone, and this release closes it to clients outside the cluster. To keep it open, publish ${edits}.`;
     draft.ask(`close/${name}`, text);
   }

@@ -42,7 +42,8 @@ function mayLoseWork(
 ): boolean {
   const after = view.service(asId(id));
   if (before === undefined || after === undefined || after.job !== undefined) return false;
-  const [had, has] = [volumesOfService(view, before), volumesOfService(view, after)];
+  const had = volumesOfService(view, before);
+  const has = volumesOfService(view, after);
   if (had.some((name) => !has.includes(name))) return true;
   if (had.length > 0)
     return hasImageVolumes(view, before.current.spec) && imageOf(before) !== imageOf(after);

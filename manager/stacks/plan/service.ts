@@ -100,7 +100,8 @@ export function planService(given: ServiceContext, wanted: WantedService): Servi
     const message = `the service ${spec.name} exists outside this stack: remove it, or choose another name`;
     throw new ShoalError('conflict', message);
   }
-  const [was, is] = [modeOf(before.current.spec), modeOf(spec)];
+  const was = modeOf(before.current.spec);
+  const is = modeOf(spec);
   if (was === is) return planUpdate(context, { ...wanted, spec }, before);
   const downtime = hasLiveTasks(draft.view, before) ? 'brief' : 'none';
   draft.apply(removeServiceChange(draft.view, before.id));

@@ -57,7 +57,8 @@ export function planStandbys(
   outcomes: ReadonlyMap<string, TrialOutcome>,
 ): readonly PlannedStandby[] {
   const { view } = draft;
-  const [own, sizes] = [sizesIn(members.map(({ spec }) => spec)), wantedSizes(view)];
+  const own = sizesIn(members.map(({ spec }) => spec));
+  const sizes = wantedSizes(view);
   const mounted = new Set(members.flatMap(({ spec }) => mainUses(view, spec).map((u) => u.name)));
   const kept = [...mounted]
     .flatMap((name) => volumeRow(view, name) ?? [])
@@ -110,7 +111,8 @@ function hostPortWarnings(
 }
 
 function notesOn(view: StoreView, row: VolumeRow, own: Sizes, had: Sizes): readonly string[] {
-  const [{ id }, size] = [row, row.home.standby?.sizeBytes ?? 0];
+  const { id } = row;
+  const size = row.home.standby?.sizeBytes ?? 0;
   const { state, reason } = standbyState(view, row) ?? {};
   const notes = [];
   if (had.has(id) && !own.has(id))

@@ -35,7 +35,8 @@ export async function expireImages(
 function withoutVersions(view: StoreView, id: string, stack: string): Write | undefined {
   const row = view.row(Table.pushedImages, id);
   if (row === undefined) return undefined;
-  const [{ tag, versions }, users] = [row.spec, imageUsers(view)];
+  const { tag, versions } = row.spec;
+  const users = imageUsers(view);
   const stays = (one: ImageVersion): boolean =>
     one.stack !== stack || users.has(`${tag}@${one.imageId}`);
   if (versions.every(stays)) return undefined;

@@ -116,6 +116,7 @@ function previewChange(
     throw new ShoalError('conflict', `the stack ${name} is no longer a preview`);
   if (isExpired(stack))
     throw new ShoalError('conflict', `the preview ${name} has expired, and its removal has begun`);
-  const [reads, ops] = [[readReleases(stack)], [putReleases(stack, { preview: next() })]];
+  const reads = [readReleases(stack)];
+  const ops = [putReleases(stack, { preview: next() })];
   return { reason: reasonAs(format, name), reads, claims: [], ops, result: undefined };
 }

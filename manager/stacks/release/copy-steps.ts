@@ -12,10 +12,12 @@ import { type Stage, fatal, unfinished } from './stages.ts';
 
 /** Holds the first step of `--data-from` until each volume is restored from the source's checkpoint, one at a time. */
 export function fillCopy({ view, stack, release, nowMs }: Scope): ReturnType<Stage> {
-  const [{ copy }, { checkpoint }] = [stack.memory, release];
+  const { copy } = stack.memory;
+  const { checkpoint } = release;
   if (!copy?.unfilled.size || checkpoint === undefined) return [];
   for (const [name, from] of copy.unfilled) {
-    const [row, id] = [volumeRow(view, name), release.id + nameChecksum(name)];
+    const row = volumeRow(view, name);
+    const id = release.id + nameChecksum(name);
     const because = (why: string): string => `${from} was not copied to ${name}: ${why}`;
     if (begunOperation(row) !== undefined)
       return unfinished(

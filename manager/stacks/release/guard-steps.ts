@@ -64,7 +64,8 @@ export function nextGuarding(scope: Site, isReady: LoginTest): Draft | undefined
 export function nextOpening(scope: Site): Draft | undefined {
   const { view, release } = scope;
   for (const part of partsOf(view, release).filter(({ step }) => step)) {
-    const [row, wanted] = [serviceOfPart(view, part), part.spec.service];
+    const row = serviceOfPart(view, part);
+    const wanted = part.spec.service;
     if (row === undefined || wanted === undefined) continue;
     const held = withHeldGuards(view, release, part, wanted);
     const { spec } = row.current;

@@ -255,7 +255,8 @@ function nextExtension(scope: Scope, images?: ImageFetches): Draft | undefined {
 function awaitImages({ view, release, nowMs }: Scope, images?: ImageFetches): ReturnType<Stage> {
   const deadlineMs = deadlineOf(view, release, [], nowMs).atMs();
   return needsOfRelease(view, release).flatMap(({ part, needs }): ReleaseEvidence[] => {
-    const [{ name }, image] = [part.spec, images?.missing(view, needs)];
+    const { name } = part.spec;
+    const image = images?.missing(view, needs);
     if (image === undefined) return [];
     if (image.hasFailed)
       return [

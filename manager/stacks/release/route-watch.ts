@@ -194,7 +194,8 @@ export class RouteWatch {
     const samples = windowsMs
       .slice(1)
       .map((ms) => sampleOf(this.#read(route, Math.min(ms, sinceMs)).sum));
-    const [latest, minute = before] = [samples.find(hasAttempts), samples.at(-1)];
+    const latest = samples.find(hasAttempts);
+    const minute = samples.at(-1) ?? before;
     // At first, the figures may be of requests from before the services settled.
     if (latest === undefined || sinceMs < momentMs) {
       const { lastActiveMs = -Infinity } = this.#read(route, recentMs);
@@ -231,7 +232,8 @@ export class RouteWatch {
   /** Returns the route's trial, and begins one if the route has too few visitors, was tried before, or moves to another service. */
   #trial(trials: Map<string, RouteTrial>, route: Route, name: string): RouteTrial | undefined {
     const { release, part, service, config } = route;
-    const [key, { spec }] = [keyOf(part.spec.name, name), service.current];
+    const key = keyOf(part.spec.name, name);
+    const { spec } = service.current;
     // The running tasks have the port and protocol of `config`, and the release's labels choose the path.
     const probe = probeOf({ ...config, name }, part.spec.service ?? spec);
     if (trials.has(key) || !probe) return trials.get(key);
@@ -263,7 +265,8 @@ function keyOf(part: string, route: string): string {
 function formerRoutes(moment: Moment): readonly (Route & { readonly next: string })[] {
   return membersOf(moment).flatMap((member) => {
     const { view, part } = member;
-    const [own, wanted] = [serviceOfPart(view, part), routesOf(part.spec.service)];
+    const own = serviceOfPart(view, part);
+    const wanted = routesOf(part.spec.service);
     return wanted.flatMap((next) => {
       const serves = (row?: ServiceRow): boolean =>
         commonHosts([next], routesOf(row?.current.spec)).length > 0;
@@ -339,7 +342,8 @@ function writesData(view: StoreView, part: PartRow): boolean {
 
 /** True if the release stops the service or scales it to 0, so failed requests are expected. */
 function turnsOff(view: StoreView, part: PartRow): boolean {
-  const [row, spec] = [serviceOfPart(view, part), part.spec.service];
+  const row = serviceOfPart(view, part);
+  const spec = part.spec.service;
   if (!isChanged(part) || row === undefined || spec === undefined) return false;
   const next = part.step ? row : { ...row, current: { ...row.current, spec } };
   return isTurnedOff(next);

@@ -372,7 +372,8 @@ function startChange(
   const answers = staged.answers
     .filter(({ length }) => length <= answerLengthMax)
     .slice(-answersMax);
-  const [data, copy] = [currentData(view, stack), staged.copy ?? stack.memory.copy];
+  const data = currentData(view, stack);
+  const copy = staged.copy ?? stack.memory.copy;
   // The user has agreed to start on the data as it is. A service that changes still waits for its spec.
   const { hold } = stack.releases;
   const serviceIds = changed.map(({ id }) => id).filter((id) => hold?.serviceIds.includes(id));

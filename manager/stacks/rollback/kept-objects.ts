@@ -42,7 +42,8 @@ export function keptObjectOps(view: StoreView, stack: string): readonly Op[] {
 
 /** Points a spec at the successors of its removed networks and files, and plans the creation of the missing ones. */
 export function withKeptObjects(draft: PlanDraft, spec: ServiceSpec, naming: Naming): ServiceSpec {
-  const [{ view, stack }, { task }] = [draft, spec];
+  const { view, stack } = draft;
+  const { task } = spec;
   if (task?.container === undefined) return spec;
   const { image, pushedImage } = task.container;
   if (pushedImage && !pushedVersion(view, image, { stack }))

@@ -255,7 +255,8 @@ function noteOrphans(
   known: readonly (string | undefined)[],
 ): void {
   for (const part of partsOf(view, target)) {
-    const [{ name, action, service }, row] = [part.spec, serviceOfPart(view, part)];
+    const { name, action, service } = part.spec;
+    const row = serviceOfPart(view, part);
     if (action !== PartAction.partOrphan || known.includes(service?.name)) continue;
     const Text = `${name} was not part of release ${target.number} and has changed since, so its current version would run on that data.`;
     const Message = `no kept release has ${name}, so it does not start: deploy it first`;
@@ -271,7 +272,8 @@ function noteOthers(
   chosen: { readonly data: DataRollback; readonly target: Release; readonly isDefault: boolean },
 ): void {
   const { data, target, isDefault } = chosen;
-  const [later, earlier] = [laterRelease(stack, data), earlierFailure(stack, data.before)];
+  const later = laterRelease(stack, data);
+  const earlier = earlierFailure(stack, data.before);
   const Text = `${later}. This checkpoint is from before release ${data.before}.`;
   if (later && isDefault) draft.ask('older-checkpoint', Text);
   else if (later) draft.warnings.push({ Message: Text });

@@ -38,10 +38,8 @@ export function variableRecorder(
   }
   return ({ variableFacts: facts }) => {
     if (facts === undefined) return undefined;
-    const [digests, files] = [
-      new Map(Object.entries(facts.Digests)),
-      new Map(Object.entries(facts.Files)),
-    ];
+    const digests = new Map(Object.entries(facts.Digests));
+    const files = new Map(Object.entries(facts.Files));
     return newVariableRecord({ digests, files, pattern, stored: [...values.keys()].sort() });
   };
 }

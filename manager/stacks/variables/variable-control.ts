@@ -96,10 +96,8 @@ function setChange(view: StoreView, id: string, change: VariableChange): Change<
   for (const name of change.Unset ?? []) values.delete(name);
   checkVariables(values);
   const result = names.filter((name) => values.get(name) !== old.values.get(name));
-  const [facet, spec] = [
-    { ...homeOf.variableSetSpec, key: id },
-    { ...old, values },
-  ];
+  const facet = { ...homeOf.variableSetSpec, key: id };
+  const spec = { ...old, values };
   const write = row
     ? putOp(facet, { kind: 'variableSetSpec', value: spec })
     : createOp({ kind: 'variableSet', value: newVariableSet({ id, spec }) });

@@ -49,7 +49,8 @@ export async function adoptImage(
   context: RequestContext,
   request: VolumeRequest,
 ): Promise<Omit<HomeChange, 'Tied'>> {
-  const [{ view }, { name }] = [parts.proposer, request];
+  const { view } = parts.proposer;
+  const { name } = request;
   const nowMs = clusterNowMs(view, parts.wallMs());
   const { nodeId: NodeID, nodeName: Node, standby } = pairedHome(view, request, nowMs);
   const [volume] = volumeViews(view, new Map(), [name], true);
@@ -59,7 +60,8 @@ export async function adoptImage(
   if (!request.dryRun)
     await submitChange(parts, context, (now) => {
       checkUnchanged(now, survey);
-      const [home, series] = [pairedHome(now, request, nowMs), beginSeries(now, name, nowMs)];
+      const home = pairedHome(now, request, nowMs);
+      const series = beginSeries(now, name, nowMs);
       const value = newVolume({ id: name, home });
       return {
         reason: reasonWith('volume adopt', `${name} on ${Node}`),
@@ -82,7 +84,8 @@ function pairedHome(
   { name, node: ref }: VolumeRequest,
   nowMs: number,
 ): VolumeHome & { readonly standby: VolumeStandby } {
-  const [node, row] = [findNode(view, ref), volumeRow(view, name)];
+  const node = findNode(view, ref);
+  const row = volumeRow(view, name);
   const [image, second] = adoptableImages(view, name, node);
   // A doubted pair may be older than the image.
   if (row?.home.standby?.isDoubted !== true) refuseIfPairSurvives(view, row);

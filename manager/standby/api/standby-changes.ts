@@ -98,7 +98,8 @@ export function removeChange(view: StoreView, order: FoundOrder): Change<Standby
     const why = whyKept(view, row, rows);
     if (why !== undefined) throw refused(`volume ${row.id} keeps its standby: ${why}`);
   }
-  const [kind, toNodeId] = [VolumeOperationKind.operationMove, rows[0]?.home.nodeId ?? ''];
+  const kind = VolumeOperationKind.operationMove;
+  const toNodeId = rows[0]?.home.nodeId ?? '';
   return {
     reason: reasonWith('standby remove', names.join(', ')),
     reads: names.flatMap((name) => readVolume(view, name)),

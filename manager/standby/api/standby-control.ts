@@ -42,7 +42,8 @@ export class StandbyControl implements StandbyApi {
 
   async change(context: RequestContext, order: StandbyOrder): Promise<StandbyChange> {
     const { proposer, channelTo, wallMs, newServiceId } = this.#parts;
-    const [{ verb, names, sizeBytes }, { signal }] = [order, context];
+    const { verb, names, sizeBytes } = order;
+    const { signal } = context;
     const id = order.isDryRun ? '' : newServiceId();
     const compute = (view: StoreView): Change<StandbyChange> => {
       const rows = names.map((name) => findVolume(view, name, verb));

@@ -111,7 +111,8 @@ function otherName(view: StoreView, row: VolumeRow, node: NodeRow): string {
 }
 
 function lossesOf(view: StoreView, row: VolumeRow, node: NodeRow): readonly string[] {
-  const [chosen, other] = [nodeName(node), otherName(view, row, node)];
+  const chosen = nodeName(node);
+  const other = otherName(view, row, node);
   const { isInSync = false, isDoubted = false, sinceMs = 0 } = row.home.standby ?? {};
   const isHome = node.id === row.home.nodeId;
   const { reason, remedy } = standbyState(view, row) ?? {};

@@ -14,7 +14,8 @@ import { shownStandbyState } from '../rules/state.ts';
 import { isDown } from '../../store/node-status.ts';
 
 export function standbyView(view: StoreView, row: VolumeRow): VolumeStandbyInfo | undefined {
-  const [pair, found] = [row.home.standby, shownStandbyState(view, row)];
+  const pair = row.home.standby;
+  const found = shownStandbyState(view, row);
   if (pair === undefined || found === undefined) return undefined;
   const { usedPercent, resyncPercent, holdsWrites } = pairFigures(view, row);
   return {

@@ -20,7 +20,9 @@ export async function careForPairs(
   const writer = new LeaderWriter(parts, term, 'standbys');
   let faults = new Map<string, number>();
   await whilePairsExist(parts, signal, async () => {
-    const [{ view }, before, nowMs] = [proposer, faults, clock.nowMs()];
+    const { view } = proposer;
+    const before = faults;
+    const nowMs = clock.nowMs();
     faults = new Map();
     const drafts = standbyGroups(view).flatMap((pairs) => {
       const hasLasted = (fault: string, durationMs: number): boolean => {

@@ -125,7 +125,8 @@ export class PairServer implements StandbysServer {
     this.#requireMember(nodeId);
     const { view } = this.#parts.proposer;
     const pairs = pairsOn(view, nodeId).map((row) => {
-      const [home, isHome] = [homeNode(view, row), row.home.nodeId === nodeId];
+      const home = homeNode(view, row);
+      const isHome = row.home.nodeId === nodeId;
       const absence = this.#absenceOf(row.home.nodeId, home);
       return newPair({
         name: row.id,

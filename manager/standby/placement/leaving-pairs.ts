@@ -26,7 +26,8 @@ export function drainedStandbys(
   isKept: boolean,
 ): readonly DrainedVolume[] {
   return standbysOn(view, node).map((row) => {
-    const [about, fate] = [describe(view, row), fateOf(view, row)];
+    const about = describe(view, row);
+    const fate = fateOf(view, row);
     const stays = 'keeps its standby here, and cannot fail over while the node is drained';
     if (fate.kind === 'needed')
       return {
@@ -43,7 +44,8 @@ export function drainedStandbys(
 
 export function leavingStandbys(view: StoreView, node: NodeRow): readonly LeavingVolume[] {
   return standbysOn(view, node).map((row) => {
-    const [about, fate] = [describe(view, row), fateOf(view, row)];
+    const about = describe(view, row);
+    const fate = fateOf(view, row);
     const counts = `this is its standby, and the copy on ${homeName(view, row)} counts`;
     if (fate.kind === 'moves')
       return isDown(node)

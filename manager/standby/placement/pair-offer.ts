@@ -175,7 +175,8 @@ function rowsAt(view: StoreView, { names }: Demand, node: NodeRow): readonly Vol
 }
 
 function presentStandby(view: StoreView, demand: Demand, paired: VolumeRow): NodeRow | string {
-  const [node, name] = [standbyNode(view, paired), standbyName(view, paired)];
+  const node = standbyNode(view, paired);
+  const name = standbyName(view, paired);
   if (node === undefined) return `the standby's node, ${name}, was removed`;
   if ((demand.standby ?? node).id !== node.id)
     return `a service also uses ${paired.id}, whose standby is on ${name}`;
@@ -185,7 +186,8 @@ function presentStandby(view: StoreView, demand: Demand, paired: VolumeRow): Nod
 
 function newStandby(view: StoreView, demand: Demand, home: NodeRow): NodeRow | string {
   const { standby, specs } = demand;
-  const [volumes, sizes] = [rowsAt(view, demand, home), [...demand.added.values()]];
+  const volumes = rowsAt(view, demand, home);
+  const sizes = [...demand.added.values()];
   if (standby !== undefined) {
     const why = whyNotStandby(view, volumes, sizes, standby);
     return why === undefined ? standby : `on ${nodeName(standby)}: ${why}`;

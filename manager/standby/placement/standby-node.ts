@@ -1,11 +1,11 @@
 // Chooses the node for the standby of volumes that share a home.
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { whyNotTogether } from '../../scheduler/fit-together.ts';
-import type { NodeRow, ServiceRow } from '../../store/rows.ts';
+import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
-import { companionsOf, usersOf } from '../../volumes/rules/groups/group-volumes.ts';
+import { followersOf } from '../../volumes/rules/groups/group-volumes.ts';
 import { loadOf, whyNotDestination, whyOccupied } from '../../volumes/placement/destination.ts';
 import { pairsOn, unreservedBytes, whyNoCopy } from '../rules/room.ts';
 import { hasDrbd, refusalsText } from './pair-refusals.ts';
@@ -24,7 +24,8 @@ export function pickStandby(
     .nodes()
     .filter(({ id }) => id !== volumes[0]?.home.nodeId)
     .map((node) => {
-      const [unfit, objection] = [whyNotStandby(view, volumes, sizes, node), whyNot(node)];
+      const unfit = whyNotStandby(view, volumes, sizes, node);
+      const objection = whyNot(node);
       return { node, why: hasDrbd(node) ? (unfit ?? objection) : (objection ?? unfit) };
     });
   const [best] = judged
@@ -64,14 +65,6 @@ export function whyNotStandby(
     whyOccupied(volumes, node) ??
     whyNotDestination(view, volumes, node) ??
     whyNotTogether(view, followersOf(view, volumes), node)
-  );
-}
-
-/** The services that run wherever the volumes are. */
-export function followersOf(view: StoreView, volumes: readonly VolumeRow[]): readonly ServiceRow[] {
-  const companions = companionsOf(view, volumes).map(({ service }) => service);
-  return [...new Set([...usersOf(view, volumes), ...companions])].filter(
-    ({ current }) => current.spec.oneOff === undefined,
   );
 }
 

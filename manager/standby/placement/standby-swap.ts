@@ -1,4 +1,5 @@
 // Where volumes with a standby can move. They move by a swap of roles, to a third node after the standby has gone there.
+import { followersOf } from '../../volumes/rules/groups/group-volumes.ts';
 import { whyNotTogether } from '../../scheduler/fit-together.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -7,7 +8,7 @@ import { activeStandby, isInSync, liveReports, standbyNode } from '../rules/pair
 import { standbyState } from '../rules/state.ts';
 import { isDifferent, whyUntrusted } from '../rules/trust.ts';
 import { pickDestination, whyNotDestination } from '../../volumes/placement/destination.ts';
-import { followersOf, pickStandby, whyNotStandby } from './standby-node.ts';
+import { pickStandby, whyNotStandby } from './standby-node.ts';
 
 export function pairsAmong(volumes: readonly VolumeRow[]): readonly VolumeRow[] {
   return volumes.filter((row) => activeStandby(row) !== undefined);
@@ -20,7 +21,8 @@ export function sizesOf(pairs: readonly VolumeRow[]): readonly number[] {
 /** Returns why the standby's copy of one of the pairs must not be given up: it may be the only good one. */
 export function whyStandbyNeeded(view: StoreView, pairs: readonly VolumeRow[]): string | undefined {
   const unsure = pairs.find((row) => {
-    const [pair, { home }] = [activeStandby(row), liveReports(view, row)];
+    const pair = activeStandby(row);
+    const { home } = liveReports(view, row);
     if (pair === undefined || pair.isDoubted || pair.isForced || pair.isHandingOver) return true;
     if (isDifferent(row)) return true;
     return home?.isServing !== true || home.holdsWrites || home.disk !== 'UpToDate';
@@ -66,7 +68,8 @@ export function pickTarget(
 
 /** Returns why the home could not pass its role on now. A home whose disk has failed writes to the standby's alone. */
 export function whyNoHandOver(view: StoreView, row: VolumeRow): string | undefined {
-  const [pair, { home, standby }] = [activeStandby(row), liveReports(view, row)];
+  const pair = activeStandby(row);
+  const { home, standby } = liveReports(view, row);
   const isOnStandby = home?.disk === 'Diskless' && home.isConnected && standby?.disk === 'UpToDate';
   if (isInSync(view, row) || (isOnStandby && pair?.isInSync && !pair.isDoubted)) return undefined;
   return `the standby of volume ${row.id} is not in sync: ${standbyState(view, row)?.reason}`;

@@ -1,4 +1,5 @@
 // What keeps a standby that is in sync from taking over.
+import { followersOf } from '../../volumes/rules/groups/group-volumes.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
@@ -8,7 +9,7 @@ import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { followersOf, whyOtherOwners } from './standby-node.ts';
+import { whyOtherOwners } from './standby-node.ts';
 import { homeName, homeNode } from '../../volumes/rules/copies.ts';
 import { standbyGroup, standbyNode } from '../rules/pairs.ts';
 import { whyUntrusted, type Obstacle } from '../rules/trust.ts';
@@ -82,7 +83,8 @@ function onlyImageHolder(view: StoreView, row: VolumeRow): Obstacle | undefined 
   for (const { current } of followersOf(view, [row])) {
     const container = current.spec.task?.container;
     if (container?.pushedImage !== true) continue;
-    const [name, id] = [canonicalTag(container.image), digestOf(container.image)];
+    const name = canonicalTag(container.image);
+    const id = digestOf(container.image);
     const holders = holdersOfContent(view, { kind: 'image', id, name, services: [] });
     if (holders.some((node) => node.id !== row.home.nodeId && !nodeIs(node, 'suspect', 'down')))
       continue;

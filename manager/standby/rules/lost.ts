@@ -37,7 +37,8 @@ export function isPairLost(view: StoreView, row: VolumeRow | undefined): boolean
 export function refuseIfPairSurvives(view: StoreView, row: VolumeRow | undefined): void {
   const node = survivorOf(view, row);
   if (row === undefined || node === undefined) return;
-  const [name, where] = [shellQuote(row.id), nodeName(node)];
+  const name = shellQuote(row.id);
+  const where = nodeName(node);
   const text =
     pairReportOf(node, row)?.isServing === true
       ? `${where} serves it: use "shoal volume restore ${shellQuote(row.id)}" or "shoal volume move", or first run "shoal volume standby rm ${name}"`

@@ -29,10 +29,8 @@ export function laterPairHold(view: StoreView, row: VolumeRow): AdoptionHold | u
     .map((node) => nodeRef(view, node))
     .toSorted();
   if (nodes.length === 0) return undefined;
-  const [home, adopt] = [
-    nodeRefOf(view, row.home.nodeId),
-    `shoal volume adopt ${shellQuote(row.id)}`,
-  ];
+  const home = nodeRefOf(view, row.home.nodeId);
+  const adopt = `shoal volume adopt ${shellQuote(row.id)}`;
   return {
     volume: row.id,
     kind: 'needs-adoption',

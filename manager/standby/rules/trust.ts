@@ -26,7 +26,8 @@ export function whyUntrusted(view: StoreView, row: VolumeRow): Obstacle | undefi
   const check = row.home.standby?.check;
   if (check?.isTrusted === true) return undefined;
   if (isDifferent(row)) {
-    const [home, standby] = [homeName(view, row), standbyName(view, row)];
+    const home = homeName(view, row);
+    const standby = standbyName(view, row);
     const choose = (nodeId: string | undefined): string =>
       `"shoal volume standby promote ${shellQuote(row.id)} ${nodeRefOf(view, nodeId)}"`;
     return {

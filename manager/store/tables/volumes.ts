@@ -68,7 +68,8 @@ export function isSnapshotOf(
   volume: Pick<Volume, 'backups' | 'createdAtMs'>,
   { series, timeMs }: { readonly series: string; readonly timeMs: number },
 ): boolean {
-  const [ownMs, seriesMs] = [Number(seriesOf(volume)), parseInt(series, 10) || 0];
+  const ownMs = Number(seriesOf(volume));
+  const seriesMs = parseInt(series, 10) || 0;
   // A step of cluster time moves the volume's times, but not the tags of snapshots.
   if (volume.backups?.series) return seriesMs === ownMs;
   return (seriesMs || timeMs) >= volume.createdAtMs && seriesMs <= ownMs;

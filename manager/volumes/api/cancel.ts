@@ -24,7 +24,8 @@ export function cancelChange(
   kind: 'move' | 'restore' | 'backup',
   wallMs: number,
 ): Change<readonly VolumeRow[]> {
-  const [row, operation] = [volumeRow(view, name), activeOperation(volumeRow(view, name))];
+  const row = volumeRow(view, name);
+  const operation = activeOperation(volumeRow(view, name));
   const doing = { move: 'moving', restore: 'being restored', backup: 'in a stopping backup' };
   if (!row || !operation || operationKindOf(operation) !== kind)
     throw refused(`${describeVolume(name)} is not ${doing[kind]}`);

@@ -95,7 +95,8 @@ function checkLost(survey: Survey): void {
 }
 
 function checkTarget({ survey, node, copy }: Target): void {
-  const [what, Node] = [describeVolume(survey.volume.Name), nodeName(node)];
+  const what = describeVolume(survey.volume.Name);
+  const Node = nodeName(node);
   checkAnswered(survey, { NodeID: node.id, Node });
   if (activeOperation(survey.row)?.toNodeId === node.id)
     throw refused(`a move or restore is filling ${what} on node ${Node}: wait for its end`);
@@ -115,13 +116,15 @@ const checks: Readonly<
     checkComplete(target);
     const { survey, node, copy } = target;
     if (copy?.State === 'stale') return;
-    const [name, Node] = [survey.volume.Name, nodeName(node)];
+    const name = survey.volume.Name;
+    const Node = nodeName(node);
     throw refused(
       `the copy of ${describeVolume(name)} on node ${Node} is not stale, but has writes of its own: to use it, run "shoal volume adopt ${shellQuote(name)} ${nodeRef(view, node)}"`,
     );
   },
   empty: ({ survey, node, copy }) => {
-    const [name, Node] = [survey.volume.Name, nodeName(node)];
+    const name = survey.volume.Name;
+    const Node = nodeName(node);
     if (copy === undefined && isHostPath(name))
       throw refused(`node ${Node} has no directory ${name}: create it first`);
     if (copy?.Empty === false)
@@ -133,7 +136,8 @@ const checks: Readonly<
 
 function checkComplete({ survey, node, copy }: Target): void {
   const { Name, Copies } = survey.volume;
-  const [what, Node] = [describeVolume(Name), nodeName(node)];
+  const what = describeVolume(Name);
+  const Node = nodeName(node);
   if (copy === undefined) {
     const others = Copies.map((each) => `${each.Node} (${each.State})`).join(', ') || 'none';
     throw refused(`node ${Node} has no copy of ${what}; nodes that have one: ${others}`);

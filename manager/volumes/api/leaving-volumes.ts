@@ -106,7 +106,8 @@ function judgeFormerHome(
   row: VolumeRow,
   copy: VolumeCopy,
 ): VolumeOutcome | undefined {
-  const [standing, home] = [standingOf(row, copy), homeName(view, row)];
+  const standing = standingOf(row, copy);
+  const home = homeName(view, row);
   if (standing === 'partial') return undefined;
   if (isDown(homeNode(view, row)) || hasVanished(view, row))
     return blocked(

@@ -71,7 +71,8 @@ function recordChange(view: StoreView, survey: Survey, { Removed }: CopyRemoval)
 
 function planCopy(view: StoreView, survey: Survey, node: NodeRow): CopyRemoval {
   const { Name, Home } = survey.volume;
-  const [what, Node] = [describeVolume(Name), nodeName(node)];
+  const what = describeVolume(Name);
+  const Node = nodeName(node);
   const kept = listedKept(view, Name).filter(({ NodeID }) => NodeID === node.id);
   const copy = listedCopies(survey.volume).find(({ NodeID }) => NodeID === node.id);
   // Kept copies go first and alone, so that the node's volume is not removed along with them.

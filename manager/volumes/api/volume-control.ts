@@ -163,7 +163,8 @@ function isChoice({ Kind }: VolumeProblem): boolean {
 
 /** What an operation waits for may belong to another stack. */
 function volumeFor(view: StoreView, context: RequestContext, volume: ClusterVolume): ClusterVolume {
-  const [{ scope }, { Operation }] = [context, volume];
+  const { scope } = context;
+  const { Operation } = volume;
   if (!scope || !Operation) return withOwnServices(view, context, volume);
   const Notes = Operation.Notes?.map(foreignNameMask({ view, scope }));
   const masked = withMasked(view, context, { ...Operation, Notes }, 'Awaits', 'Error');

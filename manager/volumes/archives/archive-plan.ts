@@ -115,7 +115,8 @@ function checkName(name: string): void {
 
 function nodeOfHome(view: StoreView, row: VolumeRow, query: ImportQuery): NodeRow {
   const { name, overwrite } = query;
-  const [home, from] = [homeNode(view, row), homeName(view, row)];
+  const home = homeNode(view, row);
+  const from = homeName(view, row);
   const node = query.node ? findNode(view, query.node) : home;
   if (home !== undefined && !isDown(home)) {
     if (node?.id === home.id) return home;

@@ -153,7 +153,8 @@ class MoveAttempt {
       const reason = "maps user ids differently (the engine's userns-remap)";
       throw refused(`${node} ${reason}, so the files' owners would be wrong`);
     }
-    const [needed, free] = [neededBytes(pairs), pairs.at(-1)?.destination.ready.freeBytes ?? 0];
+    const needed = neededBytes(pairs);
+    const free = pairs.at(-1)?.destination.ready.freeBytes ?? 0;
     if (needed <= free) return;
     const sizes = `${humanBytes(free)} of free disk space, and the move needs ${humanBytes(needed)}`;
     throw new ShoalError('diskFull', `${node} has ${sizes}`);

@@ -63,7 +63,8 @@ export async function runPass(
       newMovePass({ number, last, comparesAll, totalBytes, labels, roomBytes, roomInodes }),
     );
     await Promise.all([source, destination].map(({ channel }) => channel.sendMessage(pass)));
-    const [from, to] = [source.channel.beginPass(), destination.channel.beginPass()];
+    const from = source.channel.beginPass();
+    const to = destination.channel.beginPass();
     group.spawn('relay data', () => relay(from, to));
     group.spawn('relay requests', () => relay(to, from));
   }

@@ -117,7 +117,8 @@ export function turnChange(
     claims: [],
     ops: rows.map((row) => putOperation(row.id, { ...(row.operation ?? operation), ...fields })),
   });
-  const [isWaiting, wasReady] = [operation.waitingSinceMs > 0, stops || operation.wasReady];
+  const isWaiting = operation.waitingSinceMs > 0;
+  const wasReady = stops || operation.wasReady;
   const awaited = awaitedByOperation(view, operation, wasReady);
   const isLate = awaited && nowMs >= givesUpAtMs(rows[0]);
   const error = isLate

@@ -175,7 +175,8 @@ function lacksCopy(node: NodeRow, name: string): boolean {
 function followNewest(view: StoreView, volume: VolumeRow, now: DecideTime): Draft | undefined {
   const newer = newerCopy(view, volume);
   if (newer?.copy.foreignContainer !== '') return undefined;
-  const [{ id: name }, { node }] = [volume, newer];
+  const { id: name } = volume;
+  const { node } = newer;
   const endsPair = volume.home.standby !== undefined && !newer.copy.isPair;
   const ops = [(endsPair ? setPlainHome : setHome)(view, name, node, now.clusterMs)];
   const operation = activeOperation(volume);
@@ -207,7 +208,8 @@ function notePresence(view: StoreView, volume: VolumeRow): Draft | undefined {
 }
 
 function noteData(view: StoreView, volume: VolumeRow, now: DecideTime): Draft | undefined {
-  const [{ id: name }, node] = [volume, homeNode(view, volume)];
+  const { id: name } = volume;
+  const node = homeNode(view, volume);
   const change = dataChange(view, volume, now.clusterMs);
   if (change === undefined || node === undefined) return undefined;
   return draftOf(view, { action: change.action, name, node }, [putHome(name, change.home)]);
@@ -215,7 +217,8 @@ function noteData(view: StoreView, volume: VolumeRow, now: DecideTime): Draft | 
 
 /** Records the home's machine after an upgrade, or after the node has changed machines. */
 function noteMachine(view: StoreView, volume: VolumeRow): Draft | undefined {
-  const [{ id: name, home }, node] = [volume, homeNode(view, volume)];
+  const { id: name, home } = volume;
+  const node = homeNode(view, volume);
   if (node === undefined || holderId(node) === home.machineId) return undefined;
   if (isUnused(volume) || isPaired(volume) || activeOperation(volume)) return undefined;
   const ops = [putHome(name, { ...home, machineId: holderId(node) })];

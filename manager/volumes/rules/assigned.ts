@@ -25,7 +25,8 @@ export function assignedVolumes(view: StoreView, task: TaskRow): AssignedVolume[
     const row = volumeRow(view, name);
     if (row?.home.nodeId !== task.nodeId) return [];
     const { lineage, generation, hadData } = row.home;
-    const [exclusive, pairId] = [bond === 'exclusive', activeStandby(row)?.pairId ?? ''];
+    const exclusive = bond === 'exclusive';
+    const pairId = activeStandby(row)?.pairId ?? '';
     return [newAssignedVolume({ name, lineage, generation, hadData, exclusive, pairId })];
   });
 }

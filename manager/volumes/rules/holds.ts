@@ -96,7 +96,8 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     return busyHold(volume, newer.node, newer.copy.foreignContainer);
   if (newer !== undefined)
     return transientHold(volume, `has its newest copy on ${nodeName(newer.node)}`);
-  const [node, name] = [homeNode(view, row), homeName(view, row)];
+  const node = homeNode(view, row);
+  const name = homeName(view, row);
   const hold = (state: string, wait: string): VolumeHold => ({
     volume,
     kind: 'home-unavailable',
@@ -130,7 +131,8 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
 /** Returns the hold of a home that has lost its data, with the ways out that exist. */
 export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
   if (!hasVanished(view, row)) return undefined;
-  const [{ id: volume }, home] = [row, nodeRefOf(view, row.home.nodeId)];
+  const { id: volume } = row;
+  const home = nodeRefOf(view, row.home.nodeId);
   const recover = (node: string, from: string): string =>
     `"shoal volume recover ${shellQuote(volume)} --to ${node} --from ${from}"`;
   const ofCopies = copiesOf(view, volume)
@@ -205,7 +207,8 @@ function unrestoredHold(view: StoreView, row: VolumeRow): VolumeHold {
 
 /** True when the home's copy records a move that the row does not know, as after the restore of an old cluster backup. */
 export function isMovedAway(row: VolumeRow, copy: VolumeCopy | undefined): boolean {
-  const [{ home }, record] = [row, copy?.record];
+  const { home } = row;
+  const record = copy?.record;
   const isLeft = record?.lineage === home.lineage && record.state !== CopyState.copyLive;
   return isLeft && record.generation >= home.generation && activeOperation(row) === undefined;
 }
@@ -224,7 +227,8 @@ export function closedHomeHold(
   }
   if (!isReporting(node) || node.spec.availability === NodeAvailability.active) return undefined;
   if (drainedIds.includes(node.id)) return undefined;
-  const [name, isPaused] = [nodeName(node), node.spec.availability === NodeAvailability.pause];
+  const name = nodeName(node);
+  const isPaused = node.spec.availability === NodeAvailability.pause;
   if (!isPaused && !keepsVolumes(node))
     return evictionHold(view, row) ?? transientHold(row.id, `is about to leave ${name}`);
   return {

@@ -131,11 +131,9 @@ function asked(
   loss: Loss,
   had: readonly DataMount[],
 ): DataFinding | undefined {
-  const [{ view }, { name: service, action, before, spec }, { old, cause }] = [
-    transition,
-    change,
-    loss,
-  ];
+  const { view } = transition;
+  const { name: service, action, before, spec } = change;
+  const { old, cause } = loss;
   const database = databaseOf(view, before?.current.spec ?? spec, old);
   const question = askToLeave(view, change, old, lossText(transition, change, loss, database));
   if (cause === 'unmounted' && (action === 'remove' || database === undefined)) {

@@ -51,7 +51,8 @@ function* ownCopies(
       const volume = volumeRow(view, name);
       const isAway = volume !== undefined && volume.home.nodeId !== task.nodeId;
       if (!isAway || !own.some((use) => use.name === name)) continue;
-      const [here, home] = [nodeNameOf(view, task.nodeId), homeName(view, volume)];
+      const here = nodeNameOf(view, task.nodeId);
+      const home = homeName(view, volume);
       const text = `the service runs on ${here}, but the home of ${describeVolume(name)} is ${home}: to use the copy on ${here}, first run "shoal volume adopt ${shellQuote(name)} ${nodeRefOf(view, task.nodeId)}"; to use the one on ${home}, first scale the service to 0`;
       yield { effect: 'refuse', service, text };
       return;

@@ -75,10 +75,8 @@ function* askAboutReturn(
     (one) => one.service === spec.name && one.target === target && one.volume !== volume,
   );
   if (!earlier) return;
-  const [id, name] = [
-    `rename/${service}/${volume}`,
-    shortName(stack, { ...spec, name: user }),
-  ] as const;
+  const id = `rename/${service}/${volume}` as const;
+  const name = shortName(stack, { ...spec, name: user });
   const text = `${service} returns to its EARLIER data in ${target}. What ${name} has written since stays in ${place}.`;
   if (live?.action === 'remove' && imageOf(live.spec) === imageOf(spec))
     yield { effect: 'ask', service, id, text };

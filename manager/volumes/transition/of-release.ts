@@ -17,7 +17,8 @@ const actions: Readonly<Record<PartAction, ServiceChange['action']>> = {
 export function forwardTransition(view: StoreView, stack: string, release: Release): Transition {
   const services = partsOf(view, release).flatMap((part): ServiceChange[] => {
     const { name, serviceId: id, dependsOn } = part.spec;
-    const [action, before] = [actions[part.spec.action], serviceOfPart(view, part)];
+    const action = actions[part.spec.action];
+    const before = serviceOfPart(view, part);
     const spec = isMember(part) ? part.spec.service : before?.current.spec;
     const restarts = isMember(part) && action !== 'unchanged';
     const leavesFirst = action === 'remove' && dependsOn.length > 0;

@@ -107,7 +107,8 @@ function sharingNotes(service: ServiceChange): readonly string[] {
   return commonMounts(spec)
     .filter(isData)
     .flatMap(({ source, target }) => {
-      const [who, what] = [replicasText(spec), `${target} (${describeVolume(source)})`];
+      const who = replicasText(spec);
+      const what = `${target} (${describeVolume(source)})`;
       const hint = isShipped(spec, source) ? '; if they only read it, mount it with :ro' : '';
       if (!hasSeparateCopies(spec)) return `${who} share ${what}, so they run on one node${hint}`;
       return isAllowed(service)

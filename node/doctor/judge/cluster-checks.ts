@@ -85,7 +85,8 @@ function offsetOf({ facts, askedAtMs, returnedAtMs }: Inspection): {
   readonly offsetMs: number;
   readonly errorMs: number;
 } {
-  const [out, back] = [facts.receivedAtMs - askedAtMs, returnedAtMs - facts.answeredAtMs];
+  const out = facts.receivedAtMs - askedAtMs;
+  const back = returnedAtMs - facts.answeredAtMs;
   return { offsetMs: (out - back) / 2, errorMs: Math.max(0, out + back) / 2 };
 }
 

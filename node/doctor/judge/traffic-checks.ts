@@ -57,7 +57,8 @@ export function judgeOverlay({ scope, nodes }: Observation): DoctorFinding[] {
     }),
   );
   const losses = paths.flatMap(({ sender, receiver, probe }): Loss[] => {
-    const [left, arrived] = [stageOn(sender, probe), stageOn(receiver, probe)];
+    const left = stageOn(sender, probe);
+    const arrived = stageOn(receiver, probe);
     if (arrived === TraceStage.traceDelivered) return [];
     if (scope.isEncrypted === true && isSpareTunnel(sender, receiver, nodes)) return [];
     return left === TraceStage.traceTunnelled

@@ -51,7 +51,8 @@ export async function searchLogs(
     readsKept: true,
     namesGaps: true,
   };
-  const [api, refs] = [control.cluster(), [...names.keys()]];
+  const api = control.cluster();
+  const refs = [...names.keys()];
   const tasks = refs.length === 0 ? [] : await api.listTasks(context, new Map([['service', refs]]));
   const slots = new Map([...tasks].map(({ meta, slot }) => [meta.id, slot]));
   const found = new Findings((line) => ({

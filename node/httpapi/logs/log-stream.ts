@@ -63,7 +63,8 @@ export async function logReply(
   const { context, minor, request } = call;
   const streams = streamParameters(request.query);
   const deadline = { clock, durationMs: deadlines.apiRequestMs, signal: context.signal };
-  const [range, asksGaps] = [rangeParameters(request.query), flagParameter(request.query, 'gaps')];
+  const range = rangeParameters(request.query);
+  const asksGaps = flagParameter(request.query, 'gaps');
   // The Docker CLI fails on a line of a task that it cannot inspect, so on Docker's routes the client has to ask.
   // So it has with `since`, which a client also sends of its own accord, as when it reconnects.
   const isSearch = filter && `${filter.until}${filter.text}${call.params['number'] ?? ''}` !== '';
@@ -89,7 +90,8 @@ export async function logReply(
 }
 
 function streamParameters(query: URLSearchParams): Pick<LogOptions, 'stdout' | 'stderr'> {
-  const [stdout, stderr] = [flagParameter(query, 'stdout'), flagParameter(query, 'stderr')];
+  const stdout = flagParameter(query, 'stdout');
+  const stderr = flagParameter(query, 'stderr');
   if (stdout || stderr) return { stdout, stderr };
   throw new ShoalError('invalidArgument', "must specify at least one of 'stdout' or 'stderr'");
 }

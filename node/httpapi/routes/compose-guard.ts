@@ -76,7 +76,8 @@ export async function checkComposeRemoval(
 ): Promise<void> {
   const attachments = parts.attachments?.();
   if (!attachments || !/\bcompose\//i.test(call.request.headers.get('user-agent') ?? '')) return;
-  const [scope, name] = [{ attachments, engine, call }, call.params['name'] ?? ''];
+  const scope = { attachments, engine, call };
+  const name = call.params['name'] ?? '';
   const volume = await inspect(scope, `/volumes/${encodeURIComponent(name)}`);
   const stack = labelOf(volume, stackNamespaceLabel) || labelOf(volume, projectLabel);
   if (!(await isDeployed(scope, stack))) return;

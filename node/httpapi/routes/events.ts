@@ -94,9 +94,11 @@ const nothing: EngineEvents = {};
 
 /** Parses `since` and `until`. @throws ShoalError `invalidArgument` with Docker's error text */
 function eventSpan(query: URLSearchParams, wallMs: number): EventSpan {
-  const [sinceMs, untilMs] = [timeParameter(query, 'since'), timeParameter(query, 'until')];
+  const sinceMs = timeParameter(query, 'since');
+  const untilMs = timeParameter(query, 'until');
   if (sinceMs !== undefined && untilMs !== undefined && untilMs < sinceMs) {
-    const [since, until] = [query.get('since'), query.get('until')];
+    const since = query.get('since');
+    const until = query.get('until');
     throw invalid(`\`since\` time (${since}) cannot be after \`until\` time (${until})`);
   }
   const nowMs = Math.floor(wallMs);

@@ -41,7 +41,8 @@ export function imageRoutes({ control }: ApiParts): readonly Route[] {
       ),
     );
   const uploadLayers = (call: ShoalCall<'POST /shoal/images/layers'>): Promise<Response> => {
-    const [stack, copies] = [call.query.get('stack') ?? '', call.query.get('copies') ?? '0'];
+    const stack = call.query.get('stack') ?? '';
+    const copies = call.query.get('copies') ?? '0';
     if (!/^\d{1,9}$/.test(copies)) throw invalid('the parameter copies must be a whole number');
     return upload(call, { stack, copies: Number(copies), isLayered: true });
   };

@@ -63,6 +63,7 @@ function rangeParameter(query: Query<'range'>): HistoryRange {
   const ranges = Object.keys(historyRanges) as HistoryRange[];
   const range = ranges.find((one) => parseDuration(one) === parseDuration(text));
   if (range !== undefined) return range;
-  const [shown, known] = [JSON.stringify(text.slice(0, 64)), ranges.join(', ')];
+  const shown = JSON.stringify(text.slice(0, 64));
+  const known = ranges.join(', ');
   throw new ShoalError('invalidArgument', `range: ${shown} is not one of ${known}`);
 }

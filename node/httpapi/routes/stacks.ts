@@ -112,8 +112,10 @@ function releaseNumber(text: string): number {
 }
 
 function readRollback({ caller }: Call, body: JsonFields): RollbackRequest {
-  const [To, Before] = [body.count('To') || undefined, body.count('Before')];
-  const [Data, Undo] = [body.flag('Data'), body.flag('Undo')];
+  const To = body.count('To') || undefined;
+  const Before = body.count('Before');
+  const Data = body.flag('Data');
+  const Undo = body.flag('Undo');
   if (Data) requireRole(caller, 'admin', "rolling back a stack's data");
   if ((Undo || Before) && !Data) throw invalid('--before and --undo need --data');
   if (Undo && (Before || To)) throw invalid('--undo takes no release');
@@ -146,7 +148,8 @@ function removalRoutes(
       const verbs = ['stop', 'start', 'restart', 'remove', 'down'] as const;
       const Verb = verbs.find((one) => one === body.text('Verb'));
       if (Verb === undefined) throw invalid(`Verb must be one of ${verbs.join(', ')}`);
-      const [StopSeconds, Volumes] = [body.optionalCount('StopSeconds'), body.flag('Volumes')];
+      const StopSeconds = body.optionalCount('StopSeconds');
+      const Volumes = body.flag('Volumes');
       if (Volumes) requireRole(call.caller, 'admin', "removing a stack's volumes");
       const request = { Verb, Waves: body.textLists('Waves'), StopSeconds, Volumes };
       return await stacks().command(callerOf(call), call.params.name, request);

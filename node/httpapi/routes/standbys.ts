@@ -34,6 +34,7 @@ function orderOf(verb: StandbyOrder['verb'], body: JsonFields<keyof StandbyReque
     throw invalid('Node must name a node');
   if (nodeRef !== '' && verb !== 'add' && verb !== 'promote')
     throw invalid('Node goes only with add and promote');
-  const [token, isDryRun] = [body.text('Token'), body.flag('DryRun')];
+  const token = body.text('Token');
+  const isDryRun = body.flag('DryRun');
   return { verb, names, sizeBytes, nodeRef, token, isDryRun };
 }

@@ -41,7 +41,8 @@ const filterKeys: ReadonlySet<string> = new Set([
 /** The `/tasks` routes. */
 export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Route[] {
   const { control } = parts;
-  const [whole, hiding] = [new TaskWriter((spec) => spec), new TaskWriter(hideInTask)];
+  const whole = new TaskWriter((spec) => spec);
+  const hiding = new TaskWriter(hideInTask);
   const lists: Lists = {
     replies,
     writerFor: (role) => (seesValues(role) ? whole : hiding),

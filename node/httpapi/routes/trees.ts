@@ -45,7 +45,8 @@ export function treeRoutes({ control, clock }: ApiParts): readonly Route[] {
     ),
     shoalRoute('POST /shoal/seeds', async (call) => {
       const fields = await call.body();
-      const [api, volume] = [control.cluster(), fields.text('Volume')];
+      const api = control.cluster();
+      const volume = fields.text('Volume');
       await authorizeSeed(api, call, volume);
       await api.trees.seed(call.context, volume, fields.text('Hash'), fields.text('Stack'));
     }),

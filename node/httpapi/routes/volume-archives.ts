@@ -14,14 +14,18 @@ type ImportCall = ShoalCall<'POST /shoal/volumes/import'>;
 /** `/shoal/volumes/import` and `export`. Both take as long as their archive does. */
 export function volumeArchiveRoutes({ control }: ApiParts): readonly Route[] {
   const receive = async (call: ImportCall): Promise<VolumeImport> => {
-    const [api, query] = [control.cluster(), readImport(call)];
+    const api = control.cluster();
+    const query = readImport(call);
     if (query.overwrite === true) requireRole(call.caller, 'admin', 'overwriting a volume');
     await authorizeSeed(api, call, query.name);
     return await api.volumeArchives.importVolume(call.context, query, uploadOf(call.request));
   };
   const send = async (call: ShoalCall<'POST /shoal/volumes/export'>): Promise<Response> => {
-    const [{ context, query, request }, api] = [call, control.cluster()];
-    const [name, ref, path] = [volumeNameOf(call), query.get('snapshot'), query.get('path') ?? ''];
+    const { context, query, request } = call;
+    const api = control.cluster();
+    const name = volumeNameOf(call);
+    const ref = query.get('snapshot');
+    const path = query.get('path') ?? '';
     if (ref === null && path !== '')
       throw new ShoalError('invalidArgument', 'a path needs a snapshot: add --snapshot latest');
     const current = { name, node: query.get('node') ?? '', pause: flagOf(query, 'pause') };

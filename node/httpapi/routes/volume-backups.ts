@@ -25,7 +25,8 @@ export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
   const files = (
     call: ShoalCall<'POST /shoal/volumes/files'>,
   ): ReturnType<VolumeBackupApi['files']> => {
-    const [ref, path] = [call.query.get('snapshot') ?? '', call.query.get('path') ?? ''];
+    const ref = call.query.get('snapshot') ?? '';
+    const path = call.query.get('path') ?? '';
     const isRecursive = flagOf(call.query, 'recursive');
     return api().files(call.context, { name: volumeNameOf(call), ref, path, isRecursive });
   };

@@ -14,7 +14,8 @@ export function volumeRemovalRoute(parts: ApiParts, engine: EngineCalls): Route 
     role: 'admin',
     deadlineMs: undefined,
     handle: async (call) => {
-      const [node, name] = [worker?.()?.volumes, call.params['name'] ?? ''];
+      const node = worker?.()?.volumes;
+      const name = call.params['name'] ?? '';
       if (node === undefined || name.includes('/')) return undefined;
       await checkComposeRemoval(parts, engine, call);
       // Compose would hide the message of a 409, and exit with 0.

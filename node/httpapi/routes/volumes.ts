@@ -63,8 +63,10 @@ async function move(
   { body, caller, context }: ShoalCall<'POST /shoal/volumes/move'>,
 ): Promise<VolumeMove> {
   const fields = await body();
-  const [name, nodeRef] = [fields.text('Name'), fields.text('Node')];
-  const [overwrite, isDryRun] = [fields.flag('Overwrite'), fields.flag('DryRun')];
+  const name = fields.text('Name');
+  const nodeRef = fields.text('Node');
+  const overwrite = fields.flag('Overwrite');
+  const isDryRun = fields.flag('DryRun');
   if (name === '') throw invalid('Name must name a volume');
   const { volumeMoves } = control.cluster();
   if (fields.flag('Cancel')) {

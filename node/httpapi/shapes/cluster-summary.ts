@@ -61,7 +61,8 @@ export function summarize({
   const images = services.map(() => new Set<string>());
   for (const task of tasks) {
     lacking.get(task.serviceId)?.push(task);
-    const [load, index] = [loads.get(task.nodeId), indexes.get(task.serviceId)];
+    const load = loads.get(task.nodeId);
+    const index = indexes.get(task.serviceId);
     if (load === undefined || index === undefined) continue;
     addTask(load, index, task);
     if (task.status.state === TaskState.running)

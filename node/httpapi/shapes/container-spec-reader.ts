@@ -54,7 +54,8 @@ export function readContainerSpec(container: JsonFields): ContainerSpec {
 }
 
 function readUlimit(ulimit: JsonFields): Ulimit {
-  const [soft, hard] = [ulimit.integer64('Soft'), ulimit.integer64('Hard')];
+  const soft = ulimit.integer64('Soft');
+  const hard = ulimit.integer64('Hard');
   return newUlimit({
     name: ulimit.text('Name'),
     soft: soft.value,

@@ -245,11 +245,9 @@ function fileReader(
 
 function readOrigin(fields: JsonFields | undefined): StackOrigin | undefined {
   if (fields === undefined) return undefined;
-  const [remote, path, commit] = [
-    fields.text('Remote'),
-    fields.text('Path'),
-    fields.text('Commit'),
-  ];
+  const remote = fields.text('Remote');
+  const path = fields.text('Path');
+  const commit = fields.text('Commit');
   if (remote.length + path.length > originLengthMax)
     throw new ShoalError('limitExceeded', `Origin may have at most ${originLengthMax} characters`);
   if (!/^[\da-f]{0,64}$/.test(commit)) throw invalid('Origin.Commit must be the hash of a commit');

@@ -18,17 +18,21 @@ export function specDifference(
 ): readonly FieldChange[] {
   const fields = (spec: ServiceSpec): ReadonlyMap<string, readonly string[]> =>
     new Map(fieldsOf('', writeServiceSpec(spec)));
-  const [old, now] = [fields(before), fields(after)];
-  const [oldShown, nowShown] = [fields(hide(before)), fields(hide(after))];
+  const old = fields(before);
+  const now = fields(after);
+  const oldShown = fields(hide(before));
+  const nowShown = fields(hide(after));
   const paths = new Set([...old.keys(), ...now.keys()]);
   paths.delete(imageLabelPath);
   const changes = [...paths].flatMap((path): FieldChange | [] => {
-    const [was, is] = [old.get(path), now.get(path)];
+    const was = old.get(path);
+    const is = now.get(path);
     if (JSON.stringify(was) === JSON.stringify(is)) return [];
     const Field = shortPath(path);
     if (JSON.stringify([was, is]) !== JSON.stringify([oldShown.get(path), nowShown.get(path)]))
       return { Field, Before: was && '', After: is && '', Hidden: true };
-    const [Before, After] = [linesOnlyIn(was, is), linesOnlyIn(is, was)];
+    const Before = linesOnlyIn(was, is);
+    const After = linesOnlyIn(is, was);
     const isReordered = Before === undefined && After === undefined;
     return isReordered
       ? { Field, Before: was?.join('\n'), After: is?.join('\n') }

@@ -93,7 +93,8 @@ test('the pause on XFS', limit, async () => {
   await using load = new AsyncDisposableStack();
   load.use(await startLoad(host));
   // The writes during the first backup fragment the files, so the second has more extents to clone.
-  const [first, second] = [await backUp(host, 'clone'), await backUp(host, 'clone')];
+  const first = await backUp(host, 'clone');
+  const second = await backUp(host, 'clone');
   await load.disposeAsync();
   report({ xfs: [first, second] });
   outputOf(await host.shoal('volume', 'restore', '--yes', 'data'));

@@ -65,7 +65,8 @@ export async function fillTo(swarm: Swarm, tasks: number): Promise<number> {
 export async function untilIdle(host: Host): Promise<void> {
   const cpuSeconds = async (): Promise<number> => (await cpuMicros(host.node.pid)) / 1e6;
   for (let busy = 1; busy > idleShare;) {
-    const [before, startMs] = [await cpuSeconds(), performance.now()];
+    const before = await cpuSeconds();
+    const startMs = performance.now();
     await sleep(1000);
     busy = ((await cpuSeconds()) - before) / ((performance.now() - startMs) / 1000);
   }

@@ -120,7 +120,8 @@ it(
   'checks a request with forward auth for at most 2.5 times the CPU',
   async () => {
     await using backend = await startBackend();
-    const [{ port }, headers] = [backend, ['Remote-User', 'Remote-Email']];
+    const { port } = backend;
+    const headers = ['Remote-User', 'Remote-Email'];
     const forwardAuth = newForwardAuth({ service: 'localhost', port, path: '/check', headers });
     const fields = {
       guards: newRouteGuards({ forwardAuth }),

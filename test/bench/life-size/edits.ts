@@ -63,7 +63,8 @@ export class Edits {
 
   /** No line of the client marks the end of a build, so a wrapper of `docker` writes to a file. */
   async wrapDocker(): Promise<void> {
-    const [folder, built] = [this.#cluster.path('wrapper'), this.#cluster.path('built')];
+    const folder = this.#cluster.path('wrapper');
+    const built = this.#cluster.path('built');
     const script = `#!/bin/sh\nPATH=\${PATH#*:}\n[ "$1" = build ] || exec docker "$@"\ndocker "$@" && echo >>${built}\n`;
     await mkdir(folder);
     await writeFile(built, '');
@@ -72,7 +73,8 @@ export class Edits {
 
   /** @param site its address, or a range of addresses as curl takes it */
   async deploy(change: Change, way: Way, command: readonly string[], site: string): Promise<Marks> {
-    const [cluster, meter] = [this.#cluster, this.#meter];
+    const cluster = this.#cluster;
+    const meter = this.#meter;
     await this.write(change);
     const home = change === 'rebuild' ? await mkdtemp(cluster.path('home-')) : cluster.path('.');
     await meter.sync();

@@ -96,7 +96,8 @@ async function megabytesPerSecond(address: string, port: number): Promise<number
 
 /** Measures two network paths alternately, and prints their medians and the median ratio. */
 async function compare(what: string, ...sides: (() => Promise<number>)[]): Promise<number> {
-  const [published, direct] = [[], []];
+  const published = [];
+  const direct = [];
   for (let round = 0; round < rounds; round += 1) {
     published.push(await sides[0]());
     direct.push(await sides[1]());

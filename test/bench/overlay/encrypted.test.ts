@@ -18,7 +18,8 @@ const sh = async (host, script) => (await host.engine.exec('sh', ['-ec', script]
 async function bareTunnel(hosts, stack) {
   const ends = [];
   for (const host of hosts) {
-    const [device, address] = [`bare${process.pid}-${host.number}`, `192.168.99.${host.number}`];
+    const device = `bare${process.pid}-${host.number}`;
+    const address = `192.168.99.${host.number}`;
     await sh(host, `ip link add ${device} type wireguard || wireguard-go ${device}`);
     stack.defer(() => sh(host, `ip link del ${device}`));
     const key = await sh(
@@ -73,7 +74,8 @@ test('throughput between tasks, against bare WireGuard', async () => {
     rates.bare.push(await megabits(bare));
     rates.tasks.push(await megabits(tasks));
   }
-  const [ofTasks, ofBare] = [median(rates.tasks), median(rates.bare)];
+  const ofTasks = median(rates.tasks);
+  const ofBare = median(rates.bare);
   console.log(
     `tasks ${ofTasks.toFixed(0)} Mbit/s, bare WireGuard ${ofBare.toFixed(0)} Mbit/s: ${(ofTasks / ofBare).toFixed(2)} x (target 0.9)`,
   );

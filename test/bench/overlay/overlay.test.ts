@@ -93,7 +93,8 @@ test('throughput to a task on another node, by VIP and by address', async () => 
       rates[target].push(Number(await sender.line()));
     }
   }
-  const [byVip, direct] = [median(rates[vip]), median(rates[address])];
+  const byVip = median(rates[vip]);
+  const direct = median(rates[address]);
   console.log(
     `VIP ${byVip.toFixed(0)} MB/s, address ${direct.toFixed(0)} MB/s: ${(byVip / direct).toFixed(2)} x`,
   );

@@ -11,7 +11,8 @@ describe('the Raft library against bare arrays of the same entries', () => {
     const bench = await measureRaft(isFull ? fullSize : small);
     console.log(describeRaft(bench));
     const costs = new Map(bench.growth.map((growth) => [growth.entries, growth]));
-    const [short, long] = [costs.get(1000), costs.get(100_000)];
+    const short = costs.get(1000);
+    const long = costs.get(100_000);
     expect((long?.leastMicros ?? Infinity) / (short?.leastMicros ?? 0)).toBeLessThan(2);
     expect((long?.bytes ?? Infinity) / (short?.bytes ?? 0)).toBeLessThan(1.2);
     // Entries of 137 to 139 bytes fill messages of 65,536 bytes. One more message probes where the

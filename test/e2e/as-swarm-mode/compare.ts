@@ -67,7 +67,8 @@ function wholeAnswer(step: Case, text: string): CommandResult {
  * are equal.
  */
 export function describeDifference(expected: CommandResult, given: CommandResult): string {
-  const [wanted, found] = [linesOf(expected), linesOf(given)];
+  const wanted = linesOf(expected);
+  const found = linesOf(given);
   if (wanted.join('\n') === found.join('\n')) return '';
   const missing = without(wanted, found).map((line) => `- ${line}`);
   const surplus = without(found, wanted).map((line) => `+ ${line}`);

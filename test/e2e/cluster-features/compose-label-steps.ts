@@ -31,7 +31,8 @@ async function pushBusybox({ bed }: Cluster): Promise<string> {
 }
 
 async function checkAddresses({ bed }: Cluster): Promise<void> {
-  const [manager, worker] = [bed.host(1), bed.host(4)];
+  const manager = bed.host(1);
+  const worker = bed.host(4);
   const entries = `127.0.0.1:8101:80,[::1]:8101:80,127.0.0.1:8102:53/udp,127.0.0.1:8103:80,${worker.address}:8104:80`;
   await docker(
     manager,
@@ -86,7 +87,8 @@ async function checkAddresses({ bed }: Cluster): Promise<void> {
 }
 
 async function checkStartup(cluster: Cluster): Promise<void> {
-  const [manager, worker] = [cluster.bed.host(1), cluster.bed.host(4)];
+  const manager = cluster.bed.host(1);
+  const worker = cluster.bed.host(4);
   const check = 'busybox wget -qO- http://me/ready';
   await docker(manager, 'network create -d overlay --subnet 10.77.0.0/24 own');
   await docker(

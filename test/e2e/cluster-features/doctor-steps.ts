@@ -22,7 +22,10 @@ export function doctorSteps(cluster: Cluster): void {
 
   test('names a blocked VXLAN port and a smaller path MTU, and leaves no table', async () => {
     const { bed, swarm } = cluster;
-    const [n1, n2, n3, n4] = [bed.host(1), bed.host(2), bed.host(3), bed.host(4)];
+    const n1 = bed.host(1);
+    const n2 = bed.host(2);
+    const n3 = bed.host(3);
+    const n4 = bed.host(4);
     const flags = '--name checked --mode global -p 8090:80 --stop-grace-period 1s --detach';
     await swarm.must(n1, 'service', 'create', ...flags.split(' '), bed.image);
     const block = 'INPUT -p udp --dport 4789 -j DROP';
@@ -88,7 +91,9 @@ function trafficSteps(cluster: Cluster): void {
 
   test("tests tasks' own networks, whether plain, internal or encrypted", long, async () => {
     const { bed, swarm } = cluster;
-    const [n1, n2, n3] = [bed.host(1), bed.host(2), bed.host(3)];
+    const n1 = bed.host(1);
+    const n2 = bed.host(2);
+    const n3 = bed.host(3);
     const docker = (line: string) => swarm.must(n1, ...line.split(' '));
     const kinds = { plain: '--attachable', inner: '--internal', vault: '--opt encrypted' };
     for (const [index, [name, flag]] of Object.entries(kinds).entries()) {

@@ -8,7 +8,8 @@ const patience = { timeout: 60_000, interval: 300 };
 export function explainSteps(cluster: Cluster): void {
   test('the suggested commands place a pending task, and the timeline shows them', async () => {
     const { bed, swarm } = cluster;
-    const [n1, n2] = [bed.host(1), bed.host(2)];
+    const n1 = bed.host(1);
+    const n2 = bed.host(2);
     const needs = '--reserve-memory 100T --constraint node.labels.disk==ssd';
     const flags = `--name picky ${needs} --env TOKEN=hunter2 --stop-grace-period 1s --detach`;
     await swarm.must(n1, 'service', 'create', ...flags.split(' '), bed.image);

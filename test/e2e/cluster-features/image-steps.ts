@@ -29,10 +29,12 @@ export function imageSteps(cluster: Cluster): void {
     outputOf(await host.dockerOfEngine('rm', container));
     return id;
   };
-  let [built, first] = ['', ''];
+  let built = '';
+  let first = '';
 
   test('is copied to all nodes, but not to one whose disk is full', async () => {
-    const [manager, worker] = [cluster.bed.host(1), cluster.bed.host(4)];
+    const manager = cluster.bed.host(1);
+    const worker = cluster.bed.host(4);
     built = await build(manager, 'first');
     const temporary = worker.engine.socketPath.replace(/docker\.sock$/, 'data/tmp');
     await worker.engine.exec('mount', ['-t', 'tmpfs', '-o', 'size=4k', 'none', temporary]);

@@ -8,7 +8,8 @@ import type { Cluster } from './cluster.ts';
 export function leaveSteps(cluster: Cluster): void {
   test('has the kernel state that it had before it joined', async () => {
     const { bed, swarm, stateBeforeJoin } = cluster;
-    const [manager, worker] = [bed.host(1), bed.host(4)];
+    const manager = bed.host(1);
+    const worker = bed.host(4);
     await manager.mustDocker('network', 'create', '-d', 'overlay', 'leaver');
     const flags =
       '-d --name leaver --network leaver -p 80:80 -p 53:53/udp --constraint node.hostname==n4';

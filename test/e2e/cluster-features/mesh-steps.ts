@@ -141,7 +141,8 @@ async function killDaemon({ swarm }: Cluster, mesh: MeshService): Promise<void> 
 
 async function pullCable({ bed, swarm }: Cluster, mesh: MeshService): Promise<void> {
   const lost = bed.host(4);
-  const [all, behind] = [await mesh.replicas(), await mesh.replicasOn(lost)];
+  const all = await mesh.replicas();
+  const behind = await mesh.replicasOn(lost);
   expect(behind).not.toEqual([]);
   await using kernel = mesh.kernelTraffic();
   await using proxy = mesh.proxyTraffic();
@@ -201,8 +202,10 @@ function harm({ failures, delayed }: TrafficReport, sinceMs: number): string {
 }
 
 async function killContainer({ bed, swarm }: Cluster, mesh: MeshService): Promise<void> {
-  const [worker, managers] = [bed.host(4), [bed.host(2), bed.host(3)]];
-  const [all, [victim]] = [await mesh.replicas(), await mesh.replicasOn(worker)];
+  const worker = bed.host(4);
+  const managers = [bed.host(2), bed.host(3)];
+  const all = await mesh.replicas();
+  const [victim] = await mesh.replicasOn(worker);
   await Promise.all(managers.map((host) => host.kill()));
   try {
     await worker.mustDocker('kill', victim);

@@ -27,8 +27,10 @@ export function roleSteps(cluster: Cluster): void {
 
   test('an operator cannot mount a volume that maps a host path, and a monitor sees no values', async () => {
     const { bed } = cluster;
-    const [manager, worker] = [bed.host(1), bed.host(4)];
-    const [operator, monitor] = [await shoalAs('operator'), await shoalAs('monitor')];
+    const manager = bed.host(1);
+    const worker = bed.host(4);
+    const operator = await shoalAs('operator');
+    const monitor = await shoalAs('monitor');
     const path = join(worker.node.directory, 'mapped');
     await worker.engine.exec('mkdir', [path]);
     await worker.mustDocker(

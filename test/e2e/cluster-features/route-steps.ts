@@ -42,7 +42,8 @@ export function routeSteps(cluster: Cluster): void {
   test('guards a route on every node', () => checkGuards(cluster));
   test('reports a route that fails as a problem on every manager', () => checkFailing(cluster));
   test('moves to the port of the settings', async () => {
-    const [manager, worker] = [cluster.bed.host(1), cluster.bed.host(4)];
+    const manager = cluster.bed.host(1);
+    const worker = cluster.bed.host(4);
     const moved = await manager.shoal('route', 'config', '--http-port', '8088');
     expect(moved.stdout).toMatch(/^HTTP port: +8088$/m);
     await expect.poll(() => get(cluster, worker, 'shop', 8088), patiently).toBe('200');

@@ -129,7 +129,8 @@ async function createVault(via: Host): Promise<void> {
 }
 
 async function copyFromEnded({ bed }: Cluster): Promise<void> {
-  const [manager, worker] = [bed.host(1), bed.host(4)];
+  const manager = bed.host(1);
+  const worker = bed.host(4);
   const old = await running(worker);
   const name = outputOf(await worker.dockerOfEngine('inspect', '-f', '{{.Name}}', old)).slice(1);
   outputOf(await worker.dockerOfEngine('kill', old));
@@ -166,7 +167,8 @@ async function expectHidden({ bed }: Cluster): Promise<void> {
 }
 
 async function leaveAndJoin({ bed, swarm }: Cluster): Promise<void> {
-  const [manager, worker] = [bed.host(1), bed.host(4)];
+  const manager = bed.host(1);
+  const worker = bed.host(4);
   expect(await taskFiles(worker)).not.toEqual([]);
   await worker.mustDocker('swarm', 'leave');
   expect((await worker.engine.exec('ls', ['-A', secretsFolder])).stdout).toBe('');

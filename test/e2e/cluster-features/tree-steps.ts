@@ -16,7 +16,8 @@ const volumes = {
 /** Runs the service `site` on the worker, with nested read-only trees, two writable copies and a seeded volume. */
 export function treeSteps(cluster: Cluster): void {
   test('are mounted, updated, rolled back and seeded', { timeout: 120_000 }, async () => {
-    const [manager, worker] = [cluster.bed.host(2), cluster.bed.host(4)];
+    const manager = cluster.bed.host(2);
+    const worker = cluster.bed.host(4);
     const running = async (): Promise<string> =>
       outputOf(await worker.dockerOfEngine('ps', '-q', '-f', 'name=site.1'));
     const inside = async (line: string): Promise<string> =>

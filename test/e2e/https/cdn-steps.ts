@@ -136,7 +136,8 @@ function healthSteps(cluster: Cluster): void {
   const { health, answers } = clientOf(cluster);
 
   test('the health check takes a drained node out, and back in', async () => {
-    const [manager, worker] = [cluster.bed.host(1), cluster.bed.host(4)];
+    const manager = cluster.bed.host(1);
+    const worker = cluster.bed.host(4);
     const id = await worker.mustDocker('info', '--format', '{{.Swarm.NodeID}}');
     await manager.mustDocker('node', 'update', '--availability=drain', id);
     await expect.poll(answers, patiently).toEqual(allNodes.slice(0, 3));

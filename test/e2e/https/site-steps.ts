@@ -137,7 +137,8 @@ function visitSteps(cluster: Cluster): void {
     await expect.poll(visit, patiently).toContain('--trusted-proxies');
     await shoal('route', 'config', '--trusted-proxies', 'service:wiki_tunnel');
     await expect.poll(visit, patiently).toMatch(/^203.0.113.7 https/);
-    const [pages, update] = [new Set<string>(), { isOver: false }];
+    const pages = new Set<string>();
+    const update = { isOver: false };
     const updating = shoal('service', 'update', '--force', 'wiki_tunnel').finally(() => {
       update.isOver = true;
     });

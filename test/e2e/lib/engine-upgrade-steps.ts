@@ -14,7 +14,8 @@ const soon = { timeout: 60_000, interval: 300 };
 export function engineUpgradeSteps(testbed: () => Testbed, port: number): void {
   test('an engine with live-restore is upgraded, and its containers stay on their networks', async () => {
     const bed = testbed();
-    const [manager, host] = [bed.host(1), bed.host(2)];
+    const manager = bed.host(1);
+    const host = bed.host(2);
     await manager.mustDocker('network', 'create', '-d', 'overlay', '--internal', 'closed');
     for (const name of ['n2', 'n4']) {
       const flags = `--name in-${name} --hostname inner-${name} --constraint node.hostname==${name}`;

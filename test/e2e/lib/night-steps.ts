@@ -81,7 +81,8 @@ export function nightSteps(cluster: () => { bed: Testbed; swarm: Swarm }): void 
     { timeout: 420_000 },
     async () => {
       const { bed, swarm } = cluster();
-      const [via, worker] = [bed.host(2), bed.host(4)];
+      const via = bed.host(2);
+      const worker = bed.host(4);
       const shoal = async (line: string) => outputOf(await via.shoal(...line.split(' ')));
       const directory = await mkdtemp(join(tmpdir(), 'shoal-night-'));
       const image = await pushBusybox(bed, worker);

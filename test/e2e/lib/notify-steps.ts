@@ -32,7 +32,8 @@ export function notifySteps(cluster: () => { bed: Testbed; swarm: Swarm }): void
     async () => {
       const { bed, swarm } = cluster();
       const { origin, messages } = await startWebhook(bed);
-      const [leader, worker] = [await swarm.agreedLeader(), bed.host(4)];
+      const leader = await swarm.agreedLeader();
+      const worker = bed.host(4);
       const via = swarm.managers.find((host) => host !== leader);
       const shoal = async (line: string) => {
         const result = await via.shoal(...line.split(' '));

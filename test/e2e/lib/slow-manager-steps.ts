@@ -29,11 +29,13 @@ export function slowManagerSteps(cluster: () => { bed: Testbed; swarm: Swarm }):
   /** Holds the daemon of `host` to 5 % of a core while clients keep it busy. Returns how many sessions each host lost. */
   async function expectNoAlarm(host: Host): Promise<number[]> {
     const ids = async () => (await tasks()).map(({ ID }) => ID).toSorted();
-    const [before, downs] = [await ids(), countInLogs('node is down')];
+    const before = await ids();
+    const downs = countInLogs('node is down');
     const ended = countInLogs('session ended');
     {
       using limit = host.limitCpu(0.05);
-      const [endMs, throttled] = [performance.now() + heldMs, limit.throttledPeriods()];
+      const endMs = performance.now() + heldMs;
+      const throttled = limit.throttledPeriods();
       const client = async (): Promise<void> => {
         while (performance.now() < endMs) await host.api('GET', '/tasks').catch(() => sleep(100));
       };

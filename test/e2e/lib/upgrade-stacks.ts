@@ -149,7 +149,8 @@ export class UpgradeStacks {
   async #publishApi(version: number): Promise<void> {
     const docker = async (...args: readonly string[]): Promise<string> =>
       outputOf(await this.#bed.host(1).dockerOfEngine(...args));
-    const [container, tag] = [await docker('create', this.#bed.image), `${this.#bed.image}-wiki`];
+    const container = await docker('create', this.#bed.image);
+    const tag = `${this.#bed.image}-wiki`;
     await docker('commit', '--change', `ENV VERSION=${version}`, container, tag);
     await docker('rm', container);
     await docker('push', tag);

@@ -51,7 +51,8 @@ export function backupSteps(cluster: Cluster): void {
   });
 
   test('a manual backup over a corrupt pack can be restored', async () => {
-    const [before, pack] = [await sum(), largestPack()];
+    const before = await sum();
+    const pack = largestPack();
     writeFileSync(pack, readFileSync(pack).fill(0, 1000, 2000));
     await cluster.must('shoal volume backup blog_uploads');
     await asRoot('rm /uploads/photo');

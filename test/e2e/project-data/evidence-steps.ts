@@ -34,7 +34,8 @@ export function evidenceSteps(cluster: Cluster): void {
     });
 
     test("chown on MongoDB's volume and a mount of /tmp deploy without a question", async () => {
-      const [image, volumes] = [`${cluster.registry}/sqlite`, ['data:/data/db']];
+      const image = `${cluster.registry}/sqlite`;
+      const volumes = ['data:/data/db'];
       const services = {
         mongo: { image, volumes },
         owner: { image, volumes, command: 'chown -R 999:999 /data/db', restart: 'no' },

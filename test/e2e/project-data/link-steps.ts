@@ -38,7 +38,8 @@ export function linkSteps(cluster: Cluster): void {
     });
 
     test("backups and restores follow the administrator's link, and not a container's", async () => {
-      const [host, path] = [cluster.bed.host(1), '/srv/site/uploads'];
+      const host = cluster.bed.host(1);
+      const path = '/srv/site/uploads';
       await onHost(`mkdir -p /srv/disk/uploads /srv/private; ln -s disk /srv/site
         echo photo >${path}/file; echo key >/srv/private/file`);
       await writeApp(cluster, 'site', { volumes: [`${path}:/uploads`] });

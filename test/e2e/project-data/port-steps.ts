@@ -3,7 +3,9 @@ import { expect, test } from 'vitest';
 
 import { patience, type Cluster } from '../lib/project-cluster.ts';
 
-const [database, site, ofHost] = [5460, 8460, 8461];
+const database = 5460;
+const site = 8460;
+const ofHost = 8461;
 const on = (node: string) => ({ placement: { constraints: [`node.hostname==${node}`] } });
 
 /** @param address precedes the database's port */

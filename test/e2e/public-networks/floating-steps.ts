@@ -190,7 +190,8 @@ function faultSteps(cluster: Cluster): void {
 
   test("each new holder points a provider's address at itself, and a failure is a problem", async () => {
     const { hosts, outside } = cluster.bed;
-    const [calls, status] = [cluster.path('provider-calls'), cluster.path('provider-status')];
+    const calls = cluster.path('provider-calls');
+    const status = cluster.path('provider-status');
     await writeFile(status, 'true');
     await Promise.all(
       hosts.map(async (host) => {

@@ -46,7 +46,8 @@ export function rebootSteps(servers: SharedServers): void {
 
     test('fails no request through a node that is up, and keeps tasks with their data', async () => {
       const { bed } = servers;
-      const [boots, before] = [await bootIds(), await logs()];
+      const boots = await bootIds();
+      const before = await logs();
       await using visitors = new Traffic({ inside: bed.outside }, webPort, 10, floating);
       const run = await underTraffic(bed, () => runTimed(bed, ['cluster', 'reboot', '--yes']));
       expect(run).toMatchObject({ code: 0, failures: [] });

@@ -35,7 +35,8 @@ export function digestSteps(cluster: Cluster): void {
   }, 180_000);
 
   test.concurrent('an image that a failed lookup left unpinned stays when its tag moves', async () => {
-    const [file, image] = [cluster.path('no-lookups'), '127.0.0.1:5431/late:1'];
+    const file = cluster.path('no-lookups');
+    const image = '127.0.0.1:5431/late:1';
     using _fronts = await startFronts(cluster, 5431, { file });
     const pullAll = () =>
       Promise.all(cluster.bed.hosts.map((host) => host.mustDocker('pull', image)));
@@ -78,7 +79,8 @@ export function digestSteps(cluster: Cluster): void {
 function splitStep(cluster: Cluster): void {
   const long = { tags: ['long'], timeout: 180_000 };
   test.concurrent('after a failed lookup, all replicas run one image', long, async () => {
-    const [file, image] = [cluster.path('no-split'), '127.0.0.1:5434/split:1'];
+    const file = cluster.path('no-split');
+    const image = '127.0.0.1:5434/split:1';
     using _fronts = await startFronts(cluster, 5434, { file });
     const release = () => deploy(cluster, 'split', { services: { web: { image, scale: 3 } } });
     await publish(cluster, `${cluster.registry}/site`, 'split:1');

@@ -19,10 +19,8 @@ export function fetchSteps(cluster: Cluster): void {
       },
       volumes: { data: {} },
     });
-    const [old, next] = [
-      `${front}/site`,
-      `${front}/${cluster.bed.image.slice(cluster.registry.length + 1)}`,
-    ];
+    const old = `${front}/site`;
+    const next = `${front}/${cluster.bed.image.slice(cluster.registry.length + 1)}`;
     expect(await deploy(cluster, 'limited', db(old))).toMatchObject({ code: 0 });
     const { id } = await cluster.container('limited_db');
     await writeFile(file, '');

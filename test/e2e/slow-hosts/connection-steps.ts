@@ -135,7 +135,8 @@ export function connectionSteps(cluster: SlowCluster): void {
   });
 
   test('to a floating address have no rival when its holder or a standby pauses', async () => {
-    const [{ hosts }, address] = [cluster.bed, '10.99.0.200'];
+    const { hosts } = cluster.bed;
+    const address = '10.99.0.200';
     const listing = async (via = hosts[0]) => (await via.api('GET', '/shoal/addresses')).text;
     onTestFinished(async () => {
       await hosts[0].shoal('address', 'rm', address);

@@ -9,7 +9,8 @@ import type { SlowCluster } from './cluster.ts';
 
 /** Creates and removes a config through `host`, and returns the milliseconds that the creation took. */
 async function write(host: Host): Promise<number> {
-  const [Name, beganMs] = [`through-${host.name}`, performance.now()];
+  const Name = `through-${host.name}`;
+  const beganMs = performance.now();
   const created = await host.api('POST', '/configs/create', { Name, Data: 'eA==' }, 60_000);
   const tookMs = Math.round(performance.now() - beganMs);
   expect(`${created.status} ${String(created.body)}`).toMatch(/^201/);
@@ -64,7 +65,8 @@ export function electionSteps(cluster: SlowCluster): void {
       {
         using limits = new DisposableStack();
         for (const host of managers) limits.use(host.limitCpu(0.1));
-        const [before, endMs] = [termOf(managers), performance.now() + 45_000];
+        const before = termOf(managers);
+        const endMs = performance.now() + 45_000;
         const repeat = async (action: () => Promise<unknown>): Promise<void> => {
           while (performance.now() < endMs) await action();
         };

@@ -106,7 +106,8 @@ export function engineSteps(cluster: SlowCluster): void {
 
 async function refuseStarts(cluster: SlowCluster): Promise<void> {
   const { worker, shoal, engine, running } = toolsOf(cluster);
-  const [files, db] = [await running('files'), await running('db')];
+  const files = await running('files');
+  const db = await running('db');
   const starts = (await engine(`exec ${files} cat /data/starts`)).split('\n');
   const root = join(dirname(worker().engine.socketPath), 'exec/containerd/daemon');
   const inside = (script: string) =>

@@ -10,7 +10,8 @@ import type { SlowCluster } from './cluster.ts';
 /** Restarts the engine of the last host. All databases but two have a web that depends on them. */
 export function recoverySteps(cluster: SlowCluster, databases = 4): void {
   test('a restarted engine starts databases first, and is one cause', async () => {
-    const [manager, worker] = [cluster.bed.host(1), cluster.bed.hosts.at(-1)];
+    const manager = cluster.bed.host(1);
+    const worker = cluster.bed.hosts.at(-1);
     const engine = async (...words: string[]) => outputOf(await worker.dockerOfEngine(...words));
     const shoal = async (line: string) => {
       const { program, socketPath } = manager.node;

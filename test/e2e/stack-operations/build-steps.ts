@@ -65,7 +65,8 @@ class Team {
   /** Runs a shell command in a teammate's clone, and returns all that it printed. */
   async as(name: string, line: string, code = 0): Promise<string> {
     const { cluster } = this;
-    const [{ engine }, first] = [this.laptops.get(name), cluster.bed.host(1)];
+    const { engine } = this.laptops.get(name);
+    const first = cluster.bed.host(1);
     const umask = name === 'bob' ? '002' : '022';
     const command = [
       'env',

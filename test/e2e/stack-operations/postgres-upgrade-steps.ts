@@ -57,7 +57,8 @@ function postgres({ major, home, trees, volume, data }) {
 async function pushImages(cluster: Cluster, major: number): Promise<void> {
   const install = ['create', '-y', '-q', '-p', conda, '-c', 'conda-forge', 'postgresql=18'];
   if (!existsSync(`${conda}/bin/postgres`)) await promisify(execFile)('micromamba', install);
-  const [home, data] = [`/usr/lib/postgresql/${major}`, '/var/lib/postgresql/data'];
+  const home = `/usr/lib/postgresql/${major}`;
+  const data = '/var/lib/postgresql/data';
   const zones = ['/usr/share/zoneinfo/UTC', '/usr/share/zoneinfo/Etc'];
   const trees = [`/usr/share/postgresql/${major}`, ...zones];
   await cluster.pushImages({
@@ -114,7 +115,8 @@ export function postgresUpgradeSteps(cluster: Cluster): void {
   test('the guide moves PostgreSQL to version 18, and back', { timeout: 600_000 }, async () => {
     const page = readText('docs/guides/postgres-upgrade.md');
     const steps = stepsOf(page.replaceAll(' image: ', ` image: ${cluster.registry}/`));
-    const [file, actions] = [cluster.path(`${folder}/compose.yaml`), actionsOf(cluster, oldMajor)];
+    const file = cluster.path(`${folder}/compose.yaml`);
+    const actions = actionsOf(cluster, oldMajor);
     expect(steps.flatMap((step) => step.action ?? [])).toEqual(Object.keys(actions));
     for (const step of steps) {
       if (step.kind === 'command') {

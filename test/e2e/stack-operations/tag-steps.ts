@@ -61,7 +61,8 @@ export function tagSteps(cluster: Cluster): void {
       .poll(() => cluster.must('shoal risk ls'), patience)
       .toContain('database-no-volume');
     await run('shoal risk accept database-no-volume:blog_cache');
-    const [received, cache] = [await subscribe(), await cluster.container('blog_cache')];
+    const received = await subscribe();
+    const cache = await cluster.container('blog_cache');
     await publish(2);
     await deploy('apply 00:00-24:00 after 0s');
     const verdict = { Succeeded: true, Text: expect.stringContaining('images of web') };

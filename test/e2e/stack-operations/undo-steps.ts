@@ -62,7 +62,8 @@ function forumOn(cluster: Cluster) {
 
 export function undoSteps(cluster: Cluster): void {
   const { run, write, stateOf } = forumOn(cluster);
-  let [intact, damaged] = ['', ''];
+  let intact = '';
+  let damaged = '';
 
   beforeAll(async () => {
     await cluster.pushImages({ mariadb: loadMariaImage });

@@ -168,11 +168,9 @@ function scheduleSteps(cluster: Cluster, market: Market): void {
       "psql -c 'delete from inserted where id > 10'",
       'echo no orders; exit 1',
     );
-    const [received, intact, earlier] = [
-      await market.subscribe(),
-      await market.state(),
-      await market.history(),
-    ];
+    const received = await market.subscribe();
+    const intact = await market.state();
+    const earlier = await market.history();
     await market.run('shoal outdated market --check', 1);
     await expect.poll(() => received('Releases'), patience).toMatchObject([{ Succeeded: false }]);
     expect(await market.state()).toEqual({ version: '2', migrations: '1 2 3', rows: '10|55' });
@@ -189,7 +187,8 @@ function scheduleSteps(cluster: Cluster, market: Market): void {
 
   test('a schedule only announces another major version of PostgreSQL', async () => {
     await market.publishDatabase(16);
-    const [received, earlier] = [await market.subscribe(), await market.history()];
+    const received = await market.subscribe();
+    const earlier = await market.history();
     await market.run('shoal outdated market');
     const Text = expect.stringContaining('from PostgreSQL 15 to PostgreSQL 16');
     await expect.poll(() => received('Images'), patience).toMatchObject([{ Text }]);

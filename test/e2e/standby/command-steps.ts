@@ -13,7 +13,8 @@ export async function removeAddAndGrow(database: Database): Promise<void> {
   const standby = (verb: string, ...args: string[]): Promise<string> =>
     shoal('volume', 'standby', verb, 'shop_pgdata', ...args);
   const { directory } = cluster.manager.node;
-  const [labelled, plain] = [join(directory, 'compose.yaml'), join(directory, 'plain.yaml')];
+  const labelled = join(directory, 'compose.yaml');
+  const plain = join(directory, 'plain.yaml');
   await writeFile(plain, (await readFile(labelled, 'utf8')).replace(/shoal\.standby: \w+/, ''));
   await database.untilInSync();
   await shoal('deploy', '--yes', '-f', plain, 'shop');

@@ -120,7 +120,8 @@ export class Database implements Disposable {
       const volumes = await this.cluster.get<ClusterVolume[]>('/shoal/volumes?size=false');
       const volume = volumes.find(({ Name }) => Name === 'shop_pgdata');
       assert.equal(volume?.Standby?.State, 'in-sync', JSON.stringify(volume));
-      const [home, standby] = [named(volume.Home?.Node), named(volume.Standby.Node)];
+      const home = named(volume.Home?.Node);
+      const standby = named(volume.Standby.Node);
       assert.ok(home && standby && this.#countSince(home, Date.now() - 3000) > 0, 'no writes');
       return (await isInSync(home)) && (await isInSync(standby)) && { home, standby };
     });

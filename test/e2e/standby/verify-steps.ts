@@ -12,7 +12,8 @@ const server = (machine) => machine.must('pgrep -ox postgres');
 export async function upgradeAndVerify(database: Database): Promise<void> {
   const { cluster } = database;
   const { home, standby } = await database.untilInSync();
-  const [before, sinceMs] = [await server(home), Date.now()];
+  const before = await server(home);
+  const sinceMs = Date.now();
   await cluster.upgrade();
   await until('the pair is verified', async () =>
     /^Compared +equal /m.test(await cluster.must('volume', 'inspect', 'shop_pgdata')),

@@ -60,7 +60,7 @@ const recorded = (name: string) => readFileSync(join(daemon.folder, `bin/docker.
 
 test('the values of arguments and secrets reach docker only through its environment', async () => {
   expect(await deploy('args: { KEY: hunter2 }, secrets: [s], no_cache: true')).toBe(
-    'building web\ncompose.yaml:1: services.web.build: the build failed:\n  bad ***\nnothing was changed\n',
+    'cannot skip the build of web: it sets no_cache\nbuilding web\ncompose.yaml:1: services.web.build: the build failed:\n  bad ***\nnothing was changed\n',
   );
   expect(recorded('args')).toContain(
     '--build-arg=KEY --no-cache=true --secret="id=s","env=SHOAL_BUILD_SECRET_0" --',
@@ -91,7 +91,8 @@ test("a token's own engine builds for the nodes' platform", async () => {
 });
 
 test('a stack token uploads its build and records the key, by which the next build is skipped', async () => {
-  const [stack, ID] = ['POST /shoal/stacks/shop', `sha256:${'1'.repeat(64)}`];
+  const stack = 'POST /shoal/stacks/shop';
+  const ID = `sha256:${'1'.repeat(64)}`;
   write('app/Dockerfile', 'FROM scratch\n');
   write('compose.yaml', 'name: shop\nservices: { web: { build: app } }');
   write(
@@ -102,14 +103,13 @@ test('a stack token uploads its build and records the key, by which the next bui
   engine.answer('GET /images/get', { text: 'the archive' });
   daemon.answer('GET /shoal/whoami', { json: { Role: 'operator', Stacks: ['shop'] } });
   daemon.answer(`${stack}/images`, { text: `${JSON.stringify({ Tag: 'shop-web:latest', ID })}\n` });
-  daemon.answer('POST /shoal/images/layers/find', { status: 501, json: { message: 'no room' } });
   const build = async (found) => {
     daemon.answer(`${stack}/builds/find`, { json: found });
     const args = ['compose', '--project-directory', daemon.folder, 'build'];
     return (await runShoal(daemon.host, args, '', variables())).err;
   };
   expect(await build({})).toBe(
-    "building web with the builder far\npushing shop-web\n  cannot send single layers: no room\n  sent 11B from this machine's engine\n",
+    "building web with the builder far\npushing shop-web\n  sent 11B from this machine's engine\n",
   );
   expect(recorded('args')).toMatch(/^far buildx build --load .*--platform=linux\/amd64/);
   expect(await build({ ID })).toMatch(/^skipping the build of web: .*\n$/);

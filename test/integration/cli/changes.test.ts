@@ -138,6 +138,7 @@ test('--json prints lists as the daemon gave them', async () => {
     .answer('GET /services/web', { json: service })
     .answer('GET /tasks', { json: [taskJson({ id: 't1' })] })
     .answer('GET /nodes', { json: [] })
+    .answer('GET /shoal/problems', { json: [] })
     .answer('GET /info', { json: infoJson() });
   const printed = async (line: string): Promise<unknown> => {
     const { code, out } = await shoal(line);

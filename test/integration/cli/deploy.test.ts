@@ -254,7 +254,8 @@ test('local data is uploaded only after a question, and --plan only shows the qu
   mkdirSync(join(daemon.folder, 'data'));
   writeFileSync(join(daemon.folder, 'data/dump.rdb'), 'rows');
   const keys = '    volumes: [./data:/data]\n';
-  const [asked, planned] = [await deploy(keys), await deploy(keys, '--plan')];
+  const asked = await deploy(keys);
+  const planned = await deploy(keys, '--plan');
   expect([asked.code, planned.code]).toEqual([1, 0]);
   expect(asked.err).toMatch(/If you are sure, run: shoal .*deploy.* --yes\n/);
   expect(planned.err).toContain('? ./data will be uploaded');
@@ -339,7 +340,8 @@ test('large data is imported on the planned node before the release, and only on
   mkdirSync(join(daemon.folder, 'big'));
   writeFileSync(join(daemon.folder, 'big/app.db'), '');
   truncateSync(join(daemon.folder, 'big/app.db'), 2 ** 32);
-  const [route, name] = ['POST /shoal/volumes/import', pathVolumeName('shop', './big')];
+  const route = 'POST /shoal/volumes/import';
+  const name = pathVolumeName('shop', './big');
   const answer = (earlier: string, State: string) =>
     daemon
       .answer('POST /shoal/stacks/shop/plan', { json: { ...plan, VolumeNodes: { [name]: 'id2' } } })

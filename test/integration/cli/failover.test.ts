@@ -5,7 +5,9 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
 
-let [m1, m2, m3]: FakeDaemon[] = [];
+let m1: FakeDaemon;
+let m2: FakeDaemon;
+let m3: FakeDaemon;
 let home: string;
 
 const shoal = (line: string, host = '') =>

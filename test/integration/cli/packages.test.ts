@@ -70,7 +70,8 @@ test('--package serves the architecture of its file', async () => {
 });
 
 test('--package refuses a missing, truncated, foreign or repeated file', async () => {
-  const [good, cut] = [await build('good.deb'), join(directory, 'cut.deb')];
+  const good = await build('good.deb');
+  const cut = join(directory, 'cut.deb');
   await writeFile(cut, (await readFile(good)).subarray(0, -10));
   const open = (...files: string[]) => openPackages(files, signal);
   await expect(open(join(directory, 'none.deb'))).rejects.toThrow(/none.deb: no such file/);

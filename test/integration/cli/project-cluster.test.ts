@@ -8,7 +8,8 @@ import { runCommand } from '../../e2e/lib/clients.ts';
 import { MemberDaemon } from '../node/lib/member-daemon.ts';
 import { launcher } from './lib/run.ts';
 
-let [live, trial]: MemberDaemon[] = [];
+let live: MemberDaemon;
+let trial: MemberDaemon;
 let home: string;
 
 const sh = (script: string) =>

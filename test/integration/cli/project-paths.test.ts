@@ -288,7 +288,9 @@ test('a deploy names a running commit that the checkout lacks, unless its histor
       { ...projectDisk.origin(folder), Remote: '' },
       (one) => projectDisk.lacksCommit(folder, one),
     );
-  const [first, second, third] = [commit(), commit(), commit()];
+  const first = commit();
+  const second = commit();
+  const third = commit();
   sh(`git clone -q --depth 1 "file://$PWD" shallow; git checkout -q ${second}`);
   expect([notes(first), notes(second), notes(first, join(directory, 'shallow'))]).toEqual([
     [],

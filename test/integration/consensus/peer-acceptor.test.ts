@@ -12,7 +12,8 @@ const port = 24_779;
 const member = '127.77.0.1';
 
 test('strangers who take all the room keep no member out', async () => {
-  const [accepted, refusals]: [string[], string[]] = [[], []];
+  const accepted: string[] = [];
+  const refusals: string[] = [];
   await using acceptor = new PeerAcceptor({
     accepted: ({ remoteAddress = '' }) => accepted.push(remoteAddress),
     refused: (reason) => refusals.push(reason),

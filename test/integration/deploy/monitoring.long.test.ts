@@ -13,7 +13,9 @@ import { MemberDaemon } from '../node/lib/member-daemon.ts';
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
 
 const shipped = resolve(import.meta.dirname, '../../../deploy/monitoring');
-const [metricsPort, apiPort, publishedPort] = [24_923, 24_926, 24_928];
+const metricsPort = 24_923;
+const apiPort = 24_926;
+const publishedPort = 24_928;
 const soon = { timeout: 45_000, interval: 250 };
 const hostOf = (index) => `127.0.0.${121 + index}`;
 const running = new AsyncDisposableStack();

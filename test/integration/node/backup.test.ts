@@ -8,7 +8,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runShoal } from '../cli/lib/run.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 
-let [old, worker, fresh]: MemberDaemon[] = [];
+let old: MemberDaemon;
+let worker: MemberDaemon;
+let fresh: MemberDaemon;
 let file: string;
 let keyFile: string;
 let recipient: string;

@@ -11,7 +11,10 @@ import { daySeconds, ShiftedClock } from '../lib/shifted-clock.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 
 const clock = new ShiftedClock();
-let [one, two, three, worker]: MemberDaemon[] = [];
+let one: MemberDaemon;
+let two: MemberDaemon;
+let three: MemberDaemon;
+let worker: MemberDaemon;
 let all: MemberDaemon[] = [];
 let services = 0;
 
@@ -102,10 +105,8 @@ test('certificates follow --cert-expiry and renew on time, and no renewal ends a
   await restartAll(0);
   await settled();
   await sleep(2000);
-  const [before, keys] = [
-    await sessionsOpened(),
-    all.map((node) => identityOf(node).privateKeyPem),
-  ];
+  const before = await sessionsOpened();
+  const keys = all.map((node) => identityOf(node).privateKeyPem);
   clock.shift(50 * 60);
   await sleep(2000);
   // This change makes the nodes check their certificates' expiry now, rather than within a minute.

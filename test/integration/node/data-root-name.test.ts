@@ -20,7 +20,8 @@ test.each([
   ['lib/shoal\u00A0', String.raw`lib/shoal\u00a0`],
 ])('data in %j stays in use, and the corrected option is refused', async (name, shown) => {
   using folder = mkdtempDisposableSync(`${tmpdir()}/shoal-`);
-  const [typed, clean] = [`${folder.path}/${name}`, `${folder.path}/lib/shoal`];
+  const typed = `${folder.path}/${name}`;
+  const clean = `${folder.path}/lib/shoal`;
   await create(typed);
   const kept = { dataRoot: typed, warnings: [expect.stringContaining(`${shown}" holds this`)] };
   expect(configOf(typed)).toMatchObject(kept);

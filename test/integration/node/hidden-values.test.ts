@@ -10,7 +10,8 @@ import { VirtualClock } from '../../lib/fakes/virtual-clock.ts';
 import { runShoal } from '../cli/lib/run.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 
-const [host, port] = ['127.0.0.171', 24_876];
+const host = '127.0.0.171';
+const port = 24_876;
 let daemon: MemberDaemon;
 let ca: string;
 const tokens = { admin: '', operator: '', 'read-only': '', monitor: '' };
@@ -32,7 +33,9 @@ async function ask(method, path, options) {
 }
 
 const as = (role) => (method, path, body?) => ask(method, path, { token: tokens[role], body });
-const [admin, operator, reader] = [as('admin'), as('operator'), as('read-only')];
+const admin = as('admin');
+const operator = as('operator');
+const reader = as('read-only');
 
 const service = (Name, container = {}, task = {}, top = {}) => ({
   Name,

@@ -71,7 +71,8 @@ describe('a node joins', () => {
     'after a join that its daemon has forgotten: that entry goes',
     { timeout: 180_000 },
     async () => {
-      const [founder, second] = [await founded(), await another('two')];
+      const founder = await founded();
+      const second = await another('two');
       const { Manager: token } = await founder.tokens();
       const request = {
         token,

@@ -170,7 +170,8 @@ describe('joining', () => {
 describe('a promotion', () => {
   test('of a node whose port is taken costs no quorum, can be taken back, and goes on once the port is free', async () => {
     await startAll('one', 'two');
-    const [one, two] = [member('one'), member('two')];
+    const one = member('one');
+    const two = member('two');
     await one.init();
     expect(await joined('two', 'one', (await one.tokens()).Worker)).toEqual(ok);
     const [host = '', port = ''] = two.address.split(':');

@@ -58,7 +58,8 @@ test('a long scrape lets other work run, and concurrent requests share it', asyn
   const metrics = new PrometheusMetrics();
   const spec = { name: 'many_total', help: 'Many.', type: 'counter', labels: ['id'] } as const;
   const arrived = Promise.withResolvers<void>();
-  let [collections, isInterrupted] = [0, false];
+  let collections = 0;
+  let isInterrupted = false;
   function* samples() {
     let hasOtherWorkRun = false;
     setImmediate(() => (hasOtherWorkRun = true));

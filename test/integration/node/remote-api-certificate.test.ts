@@ -11,7 +11,8 @@ import { ServerCertificate } from '../../../node/remoteapi/server-certificate.ts
 import { runCommand } from '../../e2e/lib/clients.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 
-const [host, port] = ['127.0.0.77', 24_936];
+const host = '127.0.0.77';
+const port = 24_936;
 const listening = { '--api-addr': `${host}:${port}` };
 let daemon: MemberDaemon;
 let token: string;

@@ -15,7 +15,8 @@ import { runShoal } from '../cli/lib/run.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 import { maxNodeReaderStreams } from '../../../node/httpapi/adapter/task-container-handler.ts';
 
-const [host, port] = ['127.0.0.71', 24_876];
+const host = '127.0.0.71';
+const port = 24_876;
 const remote = `tcp://${host}:${port}`;
 let daemon: MemberDaemon;
 let ca: string;
@@ -42,7 +43,9 @@ async function statusOf(method, path, options) {
 }
 
 const as = (role) => (method, path, body?) => ask(method, path, { token: tokens[role], body });
-const [admin, operator, reader] = [as('admin'), as('operator'), as('read-only')];
+const admin = as('admin');
+const operator = as('operator');
+const reader = as('read-only');
 
 const service = (Name, container = {}, task = {}, top = {}) => ({
   Name,
@@ -407,7 +410,8 @@ test('a reader sees the plan of a rebalance, and an operator starts it', async (
 });
 
 test('an operator may move a volume, and only an admin may overwrite a copy', async () => {
-  const [path, move] = ['/shoal/volumes/move', { Name: 'missing', Node: 'n' }];
+  const path = '/shoal/volumes/move';
+  const move = { Name: 'missing', Node: 'n' };
   expect((await reader('POST', path, move)).status).toBe(403);
   expect((await operator('POST', path, move)).status).toBe(404);
   expect((await operator('POST', path, { ...move, Overwrite: true })).status).toBe(403);

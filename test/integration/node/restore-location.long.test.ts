@@ -9,7 +9,9 @@ import { MemberDaemon } from './lib/member-daemon.ts';
 
 const slowly = { timeout: 120_000 };
 
-let [old, second, fresh]: MemberDaemon[] = [];
+let old: MemberDaemon;
+let second: MemberDaemon;
+let fresh: MemberDaemon;
 let location: string;
 let unlockKey: string;
 

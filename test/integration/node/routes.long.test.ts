@@ -6,7 +6,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { MemberDaemon } from './lib/member-daemon.ts';
 
-const [httpPort, takenPort] = [25_317, 25_318];
+const httpPort = 25_317;
+const takenPort = 25_318;
 const patiently = { timeout: 20_000, interval: 100 };
 let daemon: MemberDaemon;
 

@@ -14,7 +14,9 @@ const [port, apiPort] = await Promise.all([freePort(), freePort()]);
 const api = { '--api-addr': `127.0.0.91:${apiPort}` };
 /** How long a container takes to start, end or stop. A command must begin to wait within this time, also on a busy machine. */
 const stepMs = 2500;
-let [manager, worker, blank]: MemberDaemon[] = [];
+let manager: MemberDaemon;
+let worker: MemberDaemon;
+let blank: MemberDaemon;
 let variables: Record<string, Record<string, string>>;
 
 const expand = (line: string) =>

@@ -137,7 +137,8 @@ describe.each(['1.1', '2'])('over HTTP/%s', (version) => {
 
   it('holds back the task of a client that does not read', async () => {
     const piece = randomBytes(1 << 20);
-    let [sent, isBlocked] = [0, false];
+    let sent = 0;
+    let isBlocked = false;
     serve = async (response) => {
       response.writeHead(200, html);
       for (; sent < 64; sent += 1) {

@@ -30,7 +30,9 @@ import {
 import { freePort } from '../../lib/sockets.ts';
 import { maxDnsForwardsPerClient } from '../../../worker/proxy/process/dns/forwarder.ts';
 
-const [first, second, third] = ['127.53.0.1', '127.53.0.2', '127.53.0.3'] as const;
+const first = '127.53.0.1';
+const second = '127.53.0.2';
+const third = '127.53.0.3';
 const plain = '127.50.0.9';
 const withNameservers = '127.50.0.8';
 const internal = '127.52.0.9';

@@ -17,7 +17,8 @@ it('checks the uploads of an HTTP/2 client with a login service that speaks h2c'
     stream.end('log in');
   });
   await using stage = await HttpStage.start();
-  const [{ port }, headers] = [logins, ['Remote-User']];
+  const { port } = logins;
+  const headers = ['Remote-User'];
   const forwardAuth = specs.newForwardAuth({ service: 'login', port, path: '/', headers });
   const rules = specs.newRouteRules({
     identityHeaders: headers,
@@ -26,7 +27,8 @@ it('checks the uploads of an HTTP/2 client with a login service that speaks h2c'
   });
   const site = routeTo('web.test', tasks, { rules, guards: specs.newRouteGuards({ forwardAuth }) });
   await stage.route([site, routeTo('login', logins, { port, h2c: true, hosts: [] })]);
-  const [session, body] = [stage.http2(), 'x'.repeat(3e6)];
+  const session = stage.http2();
+  const body = 'x'.repeat(3e6);
   const post = { ':authority': 'web.test', ':method': 'POST', remote_user: 'eve' };
   const own = { 'set-cookie': ['s=2'], 'x-out': '2' };
 

@@ -170,7 +170,8 @@ it('reads the PROXY protocol before TLS, and limits each client before its hands
     socket.write('GET / HTTP/1.1\r\nHost: web.test\r\nConnection: close\r\n\r\n');
     return /"x-real-ip":"(.*?)"/.exec(await text(socket))?.[1];
   };
-  const [first, second] = [await dial('192.0.2.1', 1), await dial('192.0.2.2')];
+  const first = await dial('192.0.2.1', 1);
+  const second = await dial('192.0.2.2');
   await expect(dial('192.0.2.1')).rejects.toMatchObject({ code: 'ECONNRESET' });
   await expect(dial()).rejects.toMatchObject({ code: 'ECONNRESET' });
   expect([await clientOf(first), await clientOf(second)]).toEqual(['192.0.2.1', '192.0.2.2']);

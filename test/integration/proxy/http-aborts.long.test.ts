@@ -50,7 +50,8 @@ it('survives random aborts on both sides', async () => {
     const agent = new (tls.serverName === undefined ? Agent : TlsAgent)({ keepAlive: true });
     let session: ClientHttp2Session | undefined;
     for (; sent < requests; sent += 1) {
-      const [path, body] = [`/${index}/${sent}`, 'x'.repeat(size())];
+      const path = `/${index}/${sent}`;
+      const body = 'x'.repeat(size());
       const method = random.below(2) === 0 ? 'PUT' : 'POST';
       if ((index & 4) !== 0 && session?.destroyed !== false) session = stage.http2(tls.serverName);
       const asking =

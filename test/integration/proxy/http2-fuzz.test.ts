@@ -10,8 +10,15 @@ import { askHttp2, frame, HttpStage, never } from './http-stage.ts';
 type Field = [name: string, value: string];
 
 const rounds = isLongRun ? 5_000 : 250;
-const [data, headers, reset, settings, ping, windowUpdate, continuation] = [0, 1, 3, 4, 6, 8, 9];
-const [endStream, endHeaders] = [1, 4];
+const data = 0;
+const headers = 1;
+const reset = 3;
+const settings = 4;
+const ping = 6;
+const windowUpdate = 8;
+const continuation = 9;
+const endStream = 1;
+const endHeaders = 4;
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const pingPayload = [...Buffer.from('finished')];
 const extraFields: Field[] = [
@@ -44,7 +51,8 @@ function requestFrames(id: number, streamId: number, random: Random): Buffer[] {
   ];
   while (chance(2)) fields.push([...oneOf(extraFields, random)]);
   if (chance(4)) {
-    const [field, part] = [oneOf(fields, random), random.below(2)];
+    const field = oneOf(fields, random);
+    const part = random.below(2);
     field[part] = mutate(field[part] ?? '', random);
   }
   const block = hpack(fields);

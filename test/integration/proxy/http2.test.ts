@@ -267,7 +267,11 @@ describe('an h2c task', () => {
 });
 
 describe('an h2c task that ends a response abruptly', () => {
-  const [data, headers, reset, settings, goAway] = [0, 1, 3, 4, 7];
+  const data = 0;
+  const headers = 1;
+  const reset = 3;
+  const settings = 4;
+  const goAway = 7;
   /** Status 200 in HPACK, without a Content-Length. */
   const ok = frame(headers, 4, 1, [0x88]);
   const half = frame(data, 0, 1, [...Buffer.from('half')]);
@@ -320,7 +324,11 @@ describe('an h2c task that ends a response abruptly', () => {
 });
 
 describe('a client that breaks the rules of HTTP/2 (N47)', () => {
-  const [headers, reset, settings, ping, continuation] = [1, 3, 4, 6, 9];
+  const headers = 1;
+  const reset = 3;
+  const settings = 4;
+  const ping = 6;
+  const continuation = 9;
   const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
   /** The HPACK-encoded headers of `GET /` for the host web.test. */
   const get = [0x82, 0x86, 0x84, 0x01, 8, ...Buffer.from('web.test')];

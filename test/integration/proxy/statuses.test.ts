@@ -10,7 +10,8 @@ test('a gRPC call counts by its grpc-status', async () => {
   await using stage = await HttpStage.start();
   await using tasks = await startH2cTasks(1, (stream, headers) => {
     const [, place, code] = headers[':path'].split('/');
-    const [head, status] = [{ 'content-type': 'application/grpc' }, { 'grpc-status': code }];
+    const head = { 'content-type': 'application/grpc' };
+    const status = { 'grpc-status': code };
     if (place === 'head') return stream.respond({ ...head, ...status }, { endStream: true });
     stream.respond(head, { waitForTrailers: true });
     stream.on('wantTrailers', () => stream.sendTrailers(status));

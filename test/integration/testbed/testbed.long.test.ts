@@ -54,7 +54,8 @@ test('each host has its own engine and its own daemon, of its own name', async (
 });
 
 test('a service on one host runs the image of the registry, and its port answers from outside and from another host', async () => {
-  const [first, second] = [bed.host(1), bed.host(2)];
+  const first = bed.host(1);
+  const second = bed.host(2);
   await first.mustDocker('swarm', 'init', '--advertise-addr', first.address);
   const create = ['service', 'create', '--detach', '--name', 'web', '--replicas', '2'];
   await first.mustDocker(...create, '-p', '8080:80', bed.image);

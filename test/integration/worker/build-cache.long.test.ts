@@ -17,7 +17,8 @@ test.for(hasContainerdStore ? [false, true] : [false])(
   async (prefersContainerd, { signal }) => {
     await using engine = await startDockerd({ prefersContainerd });
     await using client = new EngineClient(engine.socketPath);
-    const [store, directory] = [client.imageStore, dirname(engine.socketPath)];
+    const store = client.imageStore;
+    const directory = dirname(engine.socketPath);
     const build = async (name) => {
       const context = `${directory}/${name}`;
       await fs.mkdir(context);

@@ -40,7 +40,8 @@ export class FakeInternet {
   }
 
   #source(sender: string, receiver: string, target: string): string | undefined {
-    const [from, to] = [this.nats[sender], this.nats[receiver]];
+    const from = this.nats[sender];
+    const to = this.nats[receiver];
     if (from?.lan === to?.lan && target === privateAddress(receiver)) return privateAddress(sender);
     return to?.kind === 'one-to-one' && target === to.address ? from.address : undefined;
   }

@@ -41,7 +41,7 @@ type Answerer = FakeAnswer | ((request: SeenRequest) => FakeAnswer);
 const usualAnswers: readonly (readonly [route: RegExp, json: unknown])[] = [
   [/^GET \/shoal\/cluster$/, { ID: '', Name: '' }],
   [
-    /^GET \/shoal\/(?:conditions|node-versions|risks|volumes|volumes\/problems|nodes\/\w+\/volumes)$/,
+    /^GET \/shoal\/(?:addresses|conditions|node-versions|risks|volumes|volumes\/problems|nodes\/\w+\/volumes)$/,
     [],
   ],
   [/^GET \/shoal\/stacks\/[^/]+\/variables$/, { Variables: [], Values: {} }],

@@ -124,7 +124,8 @@ export class FakeExecutor implements Executor {
     await this.#enter('start', taskId, signal);
     this.#starts += 1;
     const addresses = assigned.map(({ address }) => address.split('/')[0] ?? '');
-    const [health, pid] = [this.startHealth, 1000 + this.#starts];
+    const health = this.startHealth;
+    const pid = 1000 + this.#starts;
     this.change(taskId, {
       state: 'running',
       health,

@@ -262,13 +262,15 @@ export class Search<State, Input, Output> {
   }
 
   #unlink(event: number): void {
-    const [before = head, after = head] = [this.#previous[event], this.#next[event]];
+    const before = this.#previous[event] ?? head;
+    const after = this.#next[event] ?? head;
     this.#next[before] = after;
     this.#previous[after] = before;
   }
 
   #relink(event: number): void {
-    const [before = head, after = head] = [this.#previous[event], this.#next[event]];
+    const before = this.#previous[event] ?? head;
+    const after = this.#next[event] ?? head;
     this.#next[before] = event;
     this.#previous[after] = event;
   }

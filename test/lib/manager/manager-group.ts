@@ -451,7 +451,8 @@ export class ManagerGroup {
    */
   #isHeard(from: Member, to: Member): boolean {
     if (!this.#carries(from, to)) return false;
-    const [own, other] = [from.life?.admission, to.life?.admission];
+    const own = from.life?.admission;
+    const other = to.life?.admission;
     if (own === undefined || other === undefined || own.isLeftBehind) return false;
     const reason = other.judge({ raftId: from.raftId, incarnation: own.incarnation });
     if (reason === undefined) return true;
@@ -520,7 +521,8 @@ export class ManagerGroup {
   #dial(from: number, toNow: () => number, role: 'manager' | 'anyone'): DialedChannel {
     const connect = (): MemoryRpcChannel => {
       const to = toNow();
-      const [caller, callee] = [this.members[from - 1], this.members[to - 1]];
+      const caller = this.members[from - 1];
+      const callee = this.members[to - 1];
       const isCut = this.#isolated.has(from) || this.#isolated.has(to);
       if (callee?.life === undefined || isCut) {
         const fields = isCut ? {} : { refused: true };

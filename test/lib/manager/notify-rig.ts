@@ -22,7 +22,8 @@ import { StoreProposer } from './store-proposer.ts';
 
 export function problem(Kind, Name, Cause = `${Name} is in trouble`) {
   const Subject = { Type: Kind.startsWith('node') ? 'node' : 'service', ID: `id-${Name}`, Name };
-  const [ID, Severity] = [problemId(Kind, Subject), problemKinds[Kind]];
+  const ID = problemId(Kind, Subject);
+  const Severity = problemKinds[Kind];
   return { ID, Kind, Severity, Subject, Cause, Since: '2026-01-01T00:00:00Z', Remedy: 'fix it' };
 }
 

@@ -171,7 +171,8 @@ export class RestoreRig extends ReleasesRig {
   async changeLeader() {
     await this.#resign();
     this.newLeader();
-    const [{ proposer }, stop] = [this, new AbortController()];
+    const { proposer } = this;
+    const stop = new AbortController();
     const { subscribe, newSetId } = proposer;
     const clock = { ...this.#time, sleep: (ms, inner) => this.#clock.sleep(ms, inner) };
     const parts = {
@@ -201,7 +202,8 @@ export class RestoreRig extends ReleasesRig {
 
   /** Ends a volume's operation as the keeper does. */
   async end(name, error?) {
-    const [row, { wallMs }] = [this.volume(name), this.fixture];
+    const row = this.volume(name);
+    const { wallMs } = this.fixture;
     const done = { ...row.operation, state: VolumeOperationState.operationDone };
     const ops = error
       ? failOperation(row, { code: operationErrorCode(error), error }, wallMs)

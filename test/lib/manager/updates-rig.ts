@@ -70,7 +70,8 @@ export class UpdatesRig extends ReleasesRig {
   };
 
   #registry(tag) {
-    const [value = 'a', { architectures }] = [this.tags[tag], this];
+    const value = this.tags[tag] ?? 'a';
+    const { architectures } = this;
     return { digest: value.length === 1 ? digestOf(value) : '', refusal: value, architectures };
   }
 

@@ -282,7 +282,8 @@ function refusesStarts(world: () => ContractWorld): void {
 
   it('binds host ports, and refuses one that is taken', async () => {
     const { engine, run } = world();
-    const [first, second] = [uniqueName(), uniqueName()];
+    const first = uniqueName();
+    const second = uniqueName();
     const port = String(20_000 + (process.pid % 10_000));
     const body = {
       ExposedPorts: { '80/tcp': {} },
@@ -395,7 +396,8 @@ function makesNetworks(world: () => ContractWorld): void {
     );
     expect(listed.map((item) => item.Name)).toEqual([network]);
     const attached = attachedTo(network, '10.201.0.9');
-    const [first, second] = [uniqueName(), uniqueName()];
+    const first = uniqueName();
+    const second = uniqueName();
     await create(world(), first, attached);
     await run(engine.startContainer(first, signal));
     const { Networks: networks } = await run(engine.inspectContainer(first, signal));
@@ -441,7 +443,8 @@ function makesNetworks(world: () => ContractWorld): void {
 function joinsNetworks(world: () => ContractWorld): void {
   it('joins a container to a second network', async () => {
     const { engine, run } = world();
-    const [left, right] = [await makeNetwork(world(), 202), await makeNetwork(world(), 203)];
+    const left = await makeNetwork(world(), 202);
+    const right = await makeNetwork(world(), 203);
     const name = uniqueName();
     await create(world(), name, attachedTo(left, '10.202.0.5'));
     const endpoint = { IPAMConfig: { IPv4Address: '10.203.0.5' } };
@@ -458,7 +461,8 @@ function joinsNetworks(world: () => ContractWorld): void {
 
   it('joins a container to a network that is not there, and refuses to start it', async () => {
     const { engine, run } = world();
-    const [name, network] = [uniqueName(), uniqueName()];
+    const name = uniqueName();
+    const network = uniqueName();
     await create(world(), name, {});
     await run(engine.connectNetwork(network, name, {}, signal));
     expect(await refusal(world(), engine.startContainer(name, signal))).toMatchObject({

@@ -20,7 +20,8 @@ export function overlay(
   second: number,
   more: Partial<NodeNetwork> = {},
 ): NodeNetwork {
-  const [subnet, gateway] = [`10.${second}.0.0/24`, `10.${second}.0.1`];
+  const subnet = `10.${second}.0.0/24`;
+  const gateway = `10.${second}.0.1`;
   return newNodeNetwork({ id: name.padEnd(25, '0'), name, subnet, gateway, ...more });
 }
 

@@ -103,7 +103,8 @@ export class VirtualProxyProcess implements ProxySpawner {
   }
 
   async #dispose(): Promise<void> {
-    const [proxy, control] = [this.proxy, this.#control];
+    const proxy = this.proxy;
+    const control = this.#control;
     this.proxy = undefined;
     this.names = undefined;
     this.#control = undefined;

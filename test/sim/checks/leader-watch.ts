@@ -30,7 +30,8 @@ export class LeaderWatch {
    */
   async run(): Promise<void> {
     const { clock } = this.#world;
-    let [fineMs, lastSyncMs] = [clock.nowMs(), 0];
+    let fineMs = clock.nowMs();
+    let lastSyncMs = 0;
     for (;;) {
       if (!this.#lacksLeader()) fineMs = clock.nowMs();
       const syncMs = Math.max(...this.#world.nodes.map((node) => node.syncMs));

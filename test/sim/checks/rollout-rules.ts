@@ -168,7 +168,8 @@ export class RolloutRules {
 
   /** Runs the update and restart checks, after all events of one change set have been recorded. */
   endOfSet(): void {
-    const [tasks, changes] = [this.#tasks, this.#changes];
+    const tasks = this.#tasks;
+    const changes = this.#changes;
     this.#tasks = [];
     this.#changes = [];
     this.#noteHolds();
@@ -215,7 +216,8 @@ export class RolloutRules {
   #checkService({ before, after }: ServiceChange): void {
     if (before === undefined || after === undefined) return;
     if (before.lifecycle === after.lifecycle) return;
-    const [from, to] = [stateOf(before.lifecycle), stateOf(after.lifecycle)];
+    const from = stateOf(before.lifecycle);
+    const to = stateOf(after.lifecycle);
     const { name } = after.current.spec;
     if (from !== to) {
       if (to !== UpdateState.updateNone) this.#seen(`update ${updateWords[to]}`);

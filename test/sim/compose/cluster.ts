@@ -59,7 +59,8 @@ export class SimWalkCluster implements WalkCluster {
   }
 
   async visit(stack: string): Promise<Page | undefined> {
-    const [node, beganMs] = [this.#nextNode(`web ${stack}`), this.nowMs()];
+    const node = this.#nextNode(`web ${stack}`);
+    const beganMs = this.nowMs();
     const text = await this.#send(
       node,
       80,

@@ -102,7 +102,8 @@ export class JobCuts {
   }
 
   #noteStack(stack: string, after: StackRow | undefined): void {
-    const [active, nowMs] = [activeRelease(after), this.#cluster.nowMs()];
+    const active = activeRelease(after);
+    const nowMs = this.#cluster.nowMs();
     const open = this.#releases.find((one) => one.stack === stack && one.endedMs === Infinity);
     if (active && active.id !== open?.release.id)
       this.#releases.push({ release: active, stack, beganMs: nowMs, endedMs: Infinity });

@@ -64,7 +64,8 @@ const connectMs = 30_000;
 const commitMs = 3000;
 /** What the migration of a bad image writes before it fails. It is no schema, and C13 demands that a data rollback removes it. */
 const damageRow = -0.5;
-const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
 
 /** Runs the programs of a walk's containers: sites, databases, migrations and workers. Checks invariant C10. */
 export class Programs {

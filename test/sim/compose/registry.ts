@@ -57,7 +57,8 @@ export class Registry {
         if (this.#isSilent(reference) && !this.#runs(reference))
           throw new ShoalError('unavailable', 'i/o timeout');
         this.askedInBackground(reference);
-        const [refusal, build] = [engine.refusal('lookup', reference), this.find(reference)];
+        const refusal = engine.refusal('lookup', reference);
+        const build = this.find(reference);
         if (refusal || !build) return { refusal: refusal?.message ?? 'manifest unknown' };
         return { digest: build.digest, architectures: [] };
       },
@@ -97,7 +98,8 @@ export class Registry {
   }
 
   #respond(engine: FakeEngine, tag: string): [body: object, status: number] {
-    const [refusal, builds] = [engine.refusal('lookup', tag), this.#builds];
+    const refusal = engine.refusal('lookup', tag);
+    const builds = this.#builds;
     if (refusal || !this.find(tag))
       return [{ message: refusal?.message ?? 'manifest unknown' }, 404];
     if (this.#isSilent(tag)) return [{ message: 'i/o timeout' }, 500];

@@ -172,7 +172,8 @@ class Terminal {
     this.#world = world;
     this.#shown = shown;
     const { clock } = world;
-    let [writes, questionAt] = [0, 0];
+    let writes = 0;
+    let questionAt = 0;
     const send = (how: 'call' | 'stream') => async (request, inner) => {
       if (writes >= vanishesAfter) {
         world.seen.add('a client vanished');

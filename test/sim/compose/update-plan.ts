@@ -11,7 +11,8 @@ export function withImageUpdates(random: Random, walk: Walk): Walk {
   const project = { ...(random.below(4) > 0 && { migrate: { version: 1 } }), ...walk.project, web };
   const forecast = new Forecast(project);
   const steps: Step[] = [];
-  let [added, setting] = [0, ''];
+  let added = 0;
+  let setting = '';
   const add = (action: Action, restMs = 0): void =>
     void steps.push({ id: `u${(added += 1)}`, action, saysYes: true, restMs });
   for (const step of walk.steps) {

@@ -31,7 +31,8 @@ export class UpdateRules {
   note(event: StoreEvent): void {
     if (event.table === Table.services) this.#checkWrite(event);
     if (event.table !== Table.stacks) return;
-    const [stack, release] = [event.key, activeRelease(event.after)];
+    const stack = event.key;
+    const release = activeRelease(event.after);
     if (event.after === undefined) this.#written.delete(stack);
     const mentioned = event.after?.tags?.mentions.map(({ newer }) => newer) ?? [];
     if (mentioned.length > 0) this.#world.seen.add('a schedule mentioned a newer tag');
@@ -65,10 +66,12 @@ export class UpdateRules {
   #checkWrite({ before, after }: ServiceEvent): void {
     if (after === undefined || before?.current.version === after.current.version) return;
     const { spec } = after.current;
-    const [stack, image] = [stackOf(spec), imageOf(spec)];
+    const stack = stackOf(spec);
+    const image = imageOf(spec);
     const [tag, digest] = image.split('@');
     const [oldTag, oldDigest] = before ? imageOf(before.current.spec).split('@') : [];
-    const [written, entry] = [this.#written.get(stack) ?? new Set(), `${spec.name} ${image}`];
+    const written = this.#written.get(stack) ?? new Set();
+    const entry = `${spec.name} ${image}`;
     const isRepeated = written.has(entry) && digest !== oldDigest;
     this.#written.set(stack, written.add(entry));
     if (digest === undefined) this.#unpinned.add(tag);

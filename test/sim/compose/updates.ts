@@ -67,7 +67,8 @@ export class Updates {
           one.defect = defect;
     }
     if (event.table !== Table.stacks) return;
-    const [was, is] = [activeRelease(event.before), activeRelease(event.after)];
+    const was = activeRelease(event.before);
+    const is = activeRelease(event.after);
     if (was?.id === is?.id) return;
     if (was?.isScheduled) this.#end(event.after ?? event.before, was);
     if (is?.isScheduled) this.#begin(event.key, is);

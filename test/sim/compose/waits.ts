@@ -45,7 +45,8 @@ export class Waits {
   }
 
   #check(view: StoreView): void {
-    const [cluster, nowMs] = [this.#cluster, this.#cluster.nowMs()];
+    const cluster = this.#cluster;
+    const nowMs = this.#cluster.nowMs();
     const waits = new Map<string, Wait>();
     for (const [kind, name] of waitersIn(view)) {
       const key = `${kind} ${name}`;

@@ -45,7 +45,8 @@ function pauseHost(world: World, node: SimNode): End | undefined {
 function starve(world: World, all: readonly SimNode[]): End {
   const nodes = all.filter(({ wokeUp }) => wokeUp === undefined);
   for (const node of nodes) {
-    let [period, used] = [-1, 0];
+    let period = -1;
+    let used = 0;
     node.wokeUp = (daemon) => {
       const nowMs = world.clock.nowMs();
       const current = Math.floor(nowMs / quota.periodMs);

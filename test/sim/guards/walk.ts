@@ -76,7 +76,8 @@ export class GuardWalk {
   /** Runs a command that is to give each path the guards `wanted`, with visitors at every node. */
   async #watch(line: string, project: Project, wanted: (path: string) => Guards): Promise<void> {
     const world = this.#world;
-    const [before, last] = [this.#stored(), this.#release()?.number];
+    const before = this.#stored();
+    const last = this.#release()?.number;
     const run = { isOver: false, startedMs: Infinity };
     const acting = Promise.all([this.#shoal(line), this.#disturb()])
       .then(async () => {
@@ -88,7 +89,8 @@ export class GuardWalk {
       const nowMs = world.clock.nowMs();
       if (this.#isDisturbed) run.startedMs = Infinity;
       else if (this.#release()?.number !== last) run.startedMs = Math.min(run.startedMs, nowMs);
-      const [visitor, path] = [pick(this.#random, everyVisitor), pick(this.#random, paths)];
+      const visitor = pick(this.#random, everyVisitor);
+      const path = pick(this.#random, paths);
       if (!(await this.#getsIn(visitor, path))) continue;
       for (const kind of kinds) {
         const [old, next] = [before[path], wanted(path)].map((one) => admits(one, kind, visitor));
@@ -124,7 +126,8 @@ export class GuardWalk {
 
   async #disturb(): Promise<void> {
     const world = this.#world;
-    const [node, fault] = [pick(this.#random, world.nodes), this.#random.below(8)];
+    const node = pick(this.#random, world.nodes);
+    const fault = this.#random.below(8);
     await world.sleep(this.#random.below(15_000));
     if (fault > 3) return;
     this.#isDisturbed = true;

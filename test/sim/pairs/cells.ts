@@ -69,7 +69,8 @@ export const otherPairs = [
 export function openCells(cells: readonly Pair[]): Disposable {
   const stack = new DisposableStack();
   for (const [row, column] of cells) {
-    const [at, before] = [operationKinds.indexOf(column), outcomeOf(row, column)];
+    const at = operationKinds.indexOf(column);
+    const before = outcomeOf(row, column);
     table[row][at] = 'proceed';
     stack.defer(() => void (table[row][at] = before));
   }
@@ -91,7 +92,8 @@ export function outcomeOfPair([first, second]: Pair): Outcome {
 
 /** The other cells that a pair meets. A cron run that has fired is a job. */
 export function cellsBeside([first, second]: Pair): readonly Pair[] {
-  const [row, column] = [kindOf(first), kindOf(second)];
+  const row = kindOf(first);
+  const column = kindOf(second);
   const rows = [row, ...(holds[first].also ?? [])];
   const columns = column === 'cron' ? [column, 'job'] : [column];
   // The first operation must go on waiting for its blocker.

@@ -42,8 +42,10 @@ function find(exceptions: Exceptions, pair: Pair): string | undefined {
 /** Returns what a pair has shown, and the part of it that is required. */
 export async function judge(pair: Pair): Promise<[seen: object, required: object]> {
   using _ = openCells(cellsOfBlocker(pair));
-  const [seen, outcome] = [await observe(...pair), find(outcomes, pair) ?? outcomeOfPair(pair)];
-  const [[row, column], failure] = [pair.map(kindOf), find(failures, pair)];
+  const seen = await observe(...pair);
+  const outcome = find(outcomes, pair) ?? outcomeOfPair(pair);
+  const [row, column] = pair.map(kindOf);
+  const failure = find(failures, pair);
   // Nothing is left for an operation that has waited for the removal of its stack.
   const mustEnd = outcome !== 'refuse' && !['removal', 'expiry'].includes(row);
   const required = {

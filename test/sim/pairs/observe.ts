@@ -8,7 +8,8 @@ import type { Scene } from './scene.ts';
 import { decideByTable } from '../../../manager/images/updates/rules/obstacles.ts';
 
 /** How long a second operation gets to take effect, and how long its effect gets to harm the first. */
-const [effectMs, harmMs] = [20_000, 5000];
+const effectMs = 20_000;
+const harmMs = 5000;
 /** A timed second operation is due this long after the first has begun. */
 const leadMs = 15_000;
 /** How long both get to end. It is less than any timeout that could end a wait. */

@@ -30,7 +30,9 @@ const spinLines = 1000;
 /** An operation that no longer waits may retry without a pause. Closing its cell again ends that. */
 async function behaviourOf(pair: Pair, cells: readonly Pair[]): Promise<string> {
   using opened = openCells(cells);
-  let [atMs, lines, hasSpun] = [0, 0, false];
+  let atMs = 0;
+  let lines = 0;
+  let hasSpun = false;
   const traceSink = (line: string) => {
     [atMs, lines] = [parseFloat(line), parseFloat(line) === atMs ? lines + 1 : 0];
     if (lines > spinLines) opened[Symbol.dispose]();

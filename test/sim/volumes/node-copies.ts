@@ -87,7 +87,8 @@ export class NodeCopies extends MemoryVolumeHost {
   /** Replaces a copy's content for a move. */
   overwrite(name: string, writes: readonly number[]): void {
     this.space.require('a copy');
-    const [before, after] = [new Set(this.writesOf(name)), new Set(writes)];
+    const before = new Set(this.writesOf(name));
+    const after = new Set(writes);
     this.store(name, writes);
     this.#unflushed.set(name, after.difference(before).union(this.#unflushedOf(name)));
     this.erased(name, [...before.difference(after)]);

@@ -172,7 +172,9 @@ function atomicHistory({ seed, count, clients, openOneIn }: AtomicHistory): Step
 }
 
 function randomInput(random: Random): Input {
-  const [draw, from, to] = [random.below(10), random.below(3), random.below(3)];
+  const draw = random.below(10);
+  const from = random.below(3);
+  const to = random.below(3);
   if (draw < 5) return { kind: 'read' };
   return draw < 8 ? { kind: 'write', to } : { kind: 'swap', from, to };
 }
@@ -274,7 +276,8 @@ test('small histories with any answers have the verdict that trying all orders h
 });
 
 describe('the service of one name', () => {
-  const [name, version] = ['web', 7];
+  const name = 'web';
+  const version = 7;
   const create = { kind: 'create', name, value: 'a' } as const;
   const inspect = { kind: 'inspect', name } as const;
   const update = { kind: 'update', name, version, value: 'b' } as const;

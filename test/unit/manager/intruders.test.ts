@@ -234,7 +234,8 @@ describe('what a node says of itself', () => {
     const sessionId = await session(thief);
     // The allocator gives the new nodes their tunnel addresses first.
     await group.clock.advance(100);
-    const [before, row] = [others(), view.node(asId(thief))];
+    const before = others();
+    const row = view.node(asId(thief));
     const description = newNodeDescription({ hostname: victim, levelMin: 99, levelMax: 99 });
     const request = newDescribeRequest({ sessionId, description });
     expect(await codeOf(dispatcherClient(as(thief)).describe(request, jobs))).toBe('done');

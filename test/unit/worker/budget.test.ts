@@ -179,7 +179,8 @@ async function countsAmong(nodes: number) {
 }
 
 test('a worker keeps to its budgets, and does no more among 100 nodes than among 10', async () => {
-  const [few, many] = [await countsAmong(10), await countsAmong(100)];
+  const few = await countsAmong(10);
+  const many = await countsAmong(100);
   for (const [phase, budget] of Object.entries(budgets)) {
     for (const [kind, most] of Object.entries(budget))
       expect.soft(many[phase][kind], `${phase}: ${kind}`).toBeLessThanOrEqual(most);

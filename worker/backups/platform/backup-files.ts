@@ -214,7 +214,8 @@ async function removeReplaced(volume: HostVolume, id: string): Promise<void> {
 }
 
 async function swap(volume: HostVolume): Promise<void> {
-  const [{ old }, fresh] = [pathsOf(volume), await sourceOf(volume)];
+  const { old } = pathsOf(volume);
+  const fresh = await sourceOf(volume);
   await explained('set the old content aside', renameDurably(volume.directory, old));
   await explained('put the new content in place', renameDurably(fresh, volume.directory));
 }
@@ -284,7 +285,8 @@ async function emptyTrash(volume: HostVolume): Promise<void> {
 async function makeWorkDirectory(volume: HostVolume): Promise<void> {
   const { work } = pathsOf(volume);
   await mkdir(work, { recursive: true, mode: 0o700 });
-  const [data, beside] = [await lstat(volume.directory), await lstat(work)];
+  const data = await lstat(volume.directory);
+  const beside = await lstat(work);
   if (!data.isDirectory() || data.dev !== beside.dev)
     throw refused(`${volume.directory} is a link or a mount point, which a restore cannot replace`);
 }

@@ -26,7 +26,8 @@ export function hostBackupPorts(
 ): BackupPorts {
   const markerDirectory = join(directory, 'paused');
   const cacheDirectory = join(directory, 'cache');
-  const [cache, shadows] = [new ResticCache(cacheDirectory), new HostShadowCopies(directory, room)];
+  const cache = new ResticCache(cacheDirectory);
+  const shadows = new HostShadowCopies(directory, room);
   const options = { cacheDirectory, cache, seenLocks: new Map() };
   const scratch = new ScratchSpace(join(directory, 'scratch'), room);
   const checks = { scratch, corruptDirectory: join(directory, 'corrupt') };

@@ -84,8 +84,11 @@ async function readOutput(
   socket: Duplex,
   { checkError }: Feeding,
 ): Promise<{ readonly verdict: string; readonly lastError: string }> {
-  const [frames, decoder] = [new LogFrames(frameBytesMax), new TextDecoder()];
-  let [verdict, lastError, rest] = ['', '', ''];
+  const frames = new LogFrames(frameBytesMax);
+  const decoder = new TextDecoder();
+  let verdict = '';
+  let lastError = '';
+  let rest = '';
   const addErrors = (text: string): void => {
     const lines = (rest + text).split('\n').map((line) => line.slice(0, lineCharsMax));
     rest = lines.pop() ?? '';

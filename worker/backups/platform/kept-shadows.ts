@@ -26,7 +26,8 @@ export class KeptShadows {
   async kept(): Promise<readonly KeptCopy[]> {
     const entries = await explained('list checkpoints', unless(['ENOENT'], readdir(this.#entries)));
     const copies = (entries ?? []).toSorted().map(async (entry) => {
-      const [work, [id = '', ...name]] = [join(this.#entries, entry), entry.split('.')];
+      const work = join(this.#entries, entry);
+      const [id = '', ...name] = entry.split('.');
       const isLost = !(await exists(join(work, marker)).catch(() => false));
       return { id, name: name.join('.'), isLost, path: work };
     });
@@ -46,7 +47,8 @@ export class KeptShadows {
     signal: AbortSignal,
     wrote?: Wrote,
   ): Promise<void> {
-    const [entry, what] = [this.#entryOf(copy), `the checkpoint of volume ${copy.name}`];
+    const entry = this.#entryOf(copy);
+    const what = `the checkpoint of volume ${copy.name}`;
     const args = ['-a', '--reflink=auto', `${entry}/tree/.`, target];
     const isWhole = (): Promise<boolean> => exists(join(entry, marker));
     using watches = new DisposableStack();

@@ -75,7 +75,8 @@ export class HostPathFiles implements PathFiles {
         await using scratch = await this.#scratchFor(layout, sizeBytes, signal);
         const path = dirname(layout.work);
         const isClaimed = scratch && (await this.#scratch.isOnDiskOf(path));
-        const [what, wants] = ['the snapshot', isClaimed ? [] : [{ path, bytes: sizeBytes }]];
+        const what = 'the snapshot';
+        const wants = isClaimed ? [] : [{ path, bytes: sizeBytes }];
         using _room = await this.#scratch.room.claim({ work: 'data', what, wants }, signal);
         await fillDurably(layout, async (target) => {
           await fill(scratch?.path ?? (await directPath(pathIn(target))));
@@ -93,7 +94,8 @@ export class HostPathFiles implements PathFiles {
     return this.#with(name, signal, async (layout) => {
       await using work = await openDirectory(layout.work);
       const fresh = work && (await unless(['ENOENT'], lstat(pathIn(work, 'new'))));
-      const [isStaged, isThere] = [layout.step === 'staged', fresh?.isSymbolicLink() === false];
+      const isStaged = layout.step === 'staged';
+      const isThere = fresh?.isSymbolicLink() === false;
       if (layout.operationId !== operationId || (isStaged && !isThere))
         throw refused(`the restored files of ${name} are no longer on the node`);
       if (isStaged) {
@@ -236,7 +238,8 @@ async function visitEmpty(
 
 /** Uses only calls that fail rather than replace a file. */
 async function move(from: string, to: string, layout: Layout): Promise<void> {
-  const [source, present] = [await lstat(from), await unless(['ENOENT'], lstat(to))];
+  const source = await lstat(from);
+  const present = await unless(['ENOENT'], lstat(to));
   if (present?.ino === source.ino) return await rm(from);
   if (present !== undefined) await visitEmpty(to, layout, rmdir);
   if (source.isDirectory()) return await renameDurably(from, to);

@@ -171,7 +171,8 @@ export class ResticChecker implements RepositoryChecker {
         ? dirname(volume.directory)
         : undefined;
     await using scratch = await this.#parts.scratch.take(signal, sizeBytes, parent);
-    const [target, cache] = [join(scratch.path, 'files'), join(scratch.path, 'cache')];
+    const target = join(scratch.path, 'files');
+    const cache = join(scratch.path, 'cache');
     await restoreSnapshot(
       this.#runner,
       { id, target, flags: ['--verify', '--cache-dir', cache] },

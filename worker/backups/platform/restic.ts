@@ -156,7 +156,8 @@ export class Restic implements Repository {
   async *entries(job: SnapshotPathJob, signal: AbortSignal): AsyncGenerator<SnapshotEntry> {
     const args = ['ls', '--json', `--recursive=${job.isRecursive}`, job.snapshot, job.path];
     for await (const line of jsonLines(this.#read(job.snapshot, args, signal))) {
-      const [path, type] = [textOf(line, 'path'), textOf(line, 'type')];
+      const path = textOf(line, 'path');
+      const type = textOf(line, 'type');
       const modifiedMs = Math.max(0, Date.parse(textOf(line, 'mtime')) || 0);
       if (path !== '') yield { path, type, sizeBytes: numberOf(line, 'size'), modifiedMs };
     }

@@ -23,7 +23,8 @@ export class ScratchSpace {
 
   /** Creates a directory in `parent`. @throws ShoalError `diskFull` unless `bytes` fit */
   async take(signal: AbortSignal, bytes = 0, parent: string = this.#root): Promise<Scratch> {
-    const [what, wants] = [`the scratch space in ${parent}`, [{ path: parent, bytes }]];
+    const what = `the scratch space in ${parent}`;
+    const wants = [{ path: parent, bytes }];
     let claim: Disposable | undefined;
     const name = `shoal-scratch-${randomUUID()}`;
     const path = join(parent, name);

@@ -134,7 +134,8 @@ export class HostShadowCopies extends KeptShadows implements ShadowCopies {
   }
 
   async #open(volume: HostVolume, use: ShadowUse, signal: AbortSignal): Promise<ShadowCopy> {
-    const [{ name }, { entry, work }] = [volume, await this.#placeOf(volume, use)];
+    const { name } = volume;
+    const { entry, work } = await this.#placeOf(volume, use);
     const source = await directPath(volume.directory);
     await checkSource(source, work);
     const remove = async (): Promise<void> => {

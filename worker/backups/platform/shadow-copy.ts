@@ -153,7 +153,8 @@ export class HostShadowCopy implements ShadowCopy {
       ? [source, '.', `/scratch/tree/${basename(source)}`]
       : [dirname(source), `./${basename(source)}`, '/scratch/tree'];
     await using opened = await this.#step(reopen(path));
-    const [directory, args] = [pathIn(opened), [tree, target, ...more]];
+    const directory = pathIn(opened);
+    const args = [tree, target, ...more];
     const command = { directory, access: 'ro', scratch, script, args, env } as const;
     await using child = new ConfinedProcess(command, signal);
     using _ = watchWrites(child.pid, this.wrote);
@@ -224,14 +225,16 @@ async function patchFile(
   await using heldSource = await holdDirect(path, roots.source);
   await using heldCopy = await holdDirect(path, roots.copy);
   if (!heldSource || !heldCopy) return false;
-  const [wanted, found] = [await heldSource.stat(), await heldCopy.stat()];
+  const wanted = await heldSource.stat();
+  const found = await heldCopy.stat();
   const isSparse = wanted.blocks * 512 < wanted.size / 4;
   // Another link may belong to an earlier checkpoint.
   if (!wanted.isFile() || !found.isFile() || found.nlink > 1 || isSparse) return false;
   await using source = await open(pathIn(heldSource), constants.O_RDONLY | constants.O_NOATIME);
   await using copy = await open(pathIn(heldCopy), 'r+');
   await copy.truncate(wanted.size);
-  const [next, old] = [Buffer.alloc(readBytes), Buffer.alloc(readBytes)];
+  const next = Buffer.alloc(readBytes);
+  const old = Buffer.alloc(readBytes);
   for (let position = 0; position < wanted.size; position += readBytes) {
     signal.throwIfAborted();
     const length = Math.min(readBytes, wanted.size - position);

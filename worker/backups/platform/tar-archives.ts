@@ -42,7 +42,8 @@ export class TarArchives implements Archives {
       if (end.exitCode !== 0) throw new ShoalError('storageFailed', reasonOf(end));
     }
     await using entries = await opendir(directory);
-    const [first, second] = [await entries.read(), await entries.read()];
+    const first = await entries.read();
+    const second = await entries.read();
     // `tar -c` writes a valid empty archive when it finds none of its arguments.
     if (first === null) throw invalid('there are no files to import');
     return second === null && first.isDirectory() ? first.name : '';

@@ -14,7 +14,9 @@ export async function* withOwners(
   archive: AsyncIterable<Uint8Array>,
   map: IdMap,
 ): AsyncGenerator<Uint8Array> {
-  let [rest, dataBytes, isInMap] = [Buffer.alloc(0), 0, false];
+  let rest = Buffer.alloc(0);
+  let dataBytes = 0;
+  let isInMap = false;
   let paxSize: number | undefined;
   for await (const bytes of archive) {
     rest = Buffer.concat([rest, bytes]);
@@ -67,7 +69,8 @@ export async function* withOwners(
 
 /** Maps the records `LENGTH KEY=VALUE\n` of an extended header, and returns the size that they give the next file. */
 function mappedPax(data: Buffer, map: IdMap): { records: Buffer; size: number | undefined } {
-  let [text, records] = [data.toString('latin1'), ''];
+  let text = data.toString('latin1');
+  let records = '';
   let size: number | undefined;
   while (text !== '') {
     const [start = '', length, key = ''] = /^(\d+) ([^=]+)=/.exec(text) ?? [];

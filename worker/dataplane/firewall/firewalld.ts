@@ -43,7 +43,8 @@ export function readZones(output: string, defaultZone: string): Zone[] {
         ...field('services'),
         ...(others.match(/(?<= service name=")[^"]+/g) ?? []),
       ];
-      const [[target], interfaces] = [field('target'), field('interfaces')];
+      const [target] = field('target');
+      const interfaces = field('interfaces');
       // A zone of sources that drops or rejects is a block list.
       const hasSources = field('sources').length > 0 && target === 'default';
       return {
@@ -85,7 +86,8 @@ export function firewalldCalls(
   return [
     [`--zone=${deviceZone}`, ...deviceOptions],
     ...zones.flatMap(({ name, ownRules }) => {
-      const [wanted, actual] = [new Set(filtering.has(name) ? rules : []), new Set(ownRules)];
+      const wanted = new Set(filtering.has(name) ? rules : []);
+      const actual = new Set(ownRules);
       return [
         [...actual.difference(wanted)].map((rule) => `--remove-rich-rule=${rule}`),
         [...wanted.difference(actual)].map((rule) => `--add-rich-rule=${rule}`),

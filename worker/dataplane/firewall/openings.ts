@@ -69,7 +69,8 @@ interface DevicePort {
 
 /** DNS, the reports and echoes of peers, and VXLAN and DRBD inside WireGuard. Shoal's nftables table has checked their addresses. */
 export function devicePorts({ dataPathPort }: Openings): DevicePort[] {
-  const [bridges, wireGuard] = [`${routedBridgePrefix}*`, `${wireGuardPrefix}*`];
+  const bridges = `${routedBridgePrefix}*`;
+  const wireGuard = `${wireGuardPrefix}*`;
   return [
     { device: bridges, protocol: 'udp', ports: [dnsPort], isTranslated: true },
     { device: bridges, protocol: 'tcp', ports: [dnsPort], isTranslated: true },

@@ -63,7 +63,8 @@ export function loginRequest(visit: Forward, route: Route, login: ForwardAuth): 
 
 /** @param lines the header lines of a 2xx answer */
 export function grantOf(lines: string, { headers }: ForwardAuth): Grant {
-  let [identity, cookies] = ['', ''];
+  let identity = '';
+  let cookies = '';
   const names = new Set<string>();
   for (let at = 0, next = 0; at < lines.length; at = next) {
     next = lines.indexOf('\n', at) + 1;

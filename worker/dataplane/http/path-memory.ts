@@ -53,7 +53,8 @@ export class PathMemory {
   isRegression(request: RequestHead, outcome: Outcome, version: number): boolean {
     if (this.#trial.version !== version)
       this.#trial = { version, hasServed: false, unknownStalls: 0 };
-    const [trial, path] = [this.#trial, this.#paths.get(keyOf(request))];
+    const trial = this.#trial;
+    const path = this.#paths.get(keyOf(request));
     if (outcome === 'served') {
       trial.hasServed = true;
       if (path !== undefined) path.servedBy = version;

@@ -77,7 +77,8 @@ function linkOf(link: unknown): Link {
 /** Reads the JSON output of `ip route show table all` for one device. */
 export function readRoutes(output: string): Entry[] {
   return listAt(parseOutput(output)).flatMap((route) => {
-    const [table, gateway] = [textAt(route, 'table'), textAt(route, 'gateway')];
+    const table = textAt(route, 'table');
+    const gateway = textAt(route, 'gateway');
     if (table === '') return [entry('route', textAt(route, 'dst'), gateway)];
     return isReplyTable(table) ? [entry('reply_route', table, gateway)] : [];
   });
@@ -105,7 +106,8 @@ const fields = {
 /** Reads the JSON output of `bridge fdb show`, with the device through which each entry sends. */
 export function readForwarding(output: string): Entry[] {
   return listAt(parseOutput(output)).map((item) => {
-    const [address, device] = [textAt(item, 'dst'), textAt(item, 'viaIf')];
+    const address = textAt(item, 'dst');
+    const device = textAt(item, 'viaIf');
     return entry('fdb', textAt(item, 'mac'), device === '' ? address : `${address} via ${device}`);
   });
 }

@@ -16,7 +16,8 @@ const innerPorts = ['@th,400,16', '@th,416,16'];
 
 export function probeChains(vni: number): { name: string; hook: string; rules: string[] }[] {
   const vxlan = `udp dport @vxlan_port @th,96,24 ${vni}`;
-  const [fold, unfold] = [exchange(outerPort, innerMac), exchange(innerMac, outerPort)];
+  const fold = exchange(outerPort, innerMac);
+  const unfold = exchange(innerMac, outerPort);
   return ['prerouting', 'output'].flatMap((hook) => [
     {
       name: `probe_fold_${hook}`,

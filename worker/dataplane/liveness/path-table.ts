@@ -84,7 +84,8 @@ export class PathTable {
 
   #noteProgress(): void {
     if (this.#isTested) return;
-    const [proven, { size }] = [this.#proven.intersection(this.#peers).size, this.#peers];
+    const proven = this.#proven.intersection(this.#peers).size;
+    const { size } = this.#peers;
     this.#isTested = proven > 0 && (2 * proven >= size || this.#results.size === size);
   }
 

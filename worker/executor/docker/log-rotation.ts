@@ -58,7 +58,8 @@ export class LogRotation {
   }
 
   async #probe(image: string, signal: AbortSignal): Promise<boolean> {
-    const [{ engine }, name] = [this.#parts, this.#name];
+    const { engine } = this.#parts;
+    const name = this.#name;
     // An earlier daemon may have left its container, with the settings of that time.
     await this.#remove(signal);
     this.#mayHaveContainer = true;

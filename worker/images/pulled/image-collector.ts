@@ -98,7 +98,8 @@ export class ImageCollector implements Reclaimer {
     const free = owned.filter((one) => !held.has(one.id) && !tried.has(named(one).id)).map(named);
     const validUntilMs = clock.nowMs() + responseValidMs;
     if (free.length === 0) return { unused: [], validUntilMs };
-    const [images, pushed] = [free.filter((one) => !isPushed(one)), free.filter(isPushed)];
+    const images = free.filter((one) => !isPushed(one));
+    const pushed = free.filter(isPushed);
     const request = newImageList(this.kind === 'spares' ? { spares: free } : { images, pushed });
     const options = { signal, deadlineMs: responseValidMs };
     const list = await imageDirectoryClient(manager()).selectUnused(request, options);

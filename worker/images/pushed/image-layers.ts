@@ -131,7 +131,8 @@ export class ImageLayers {
 
   /** Claims room for content whose size shows only while it is written. */
   meter(job: LayerJob, progress?: (bytes: number) => unknown): Meter {
-    let [bytes, claimed] = [0, 0];
+    let bytes = 0;
+    let claimed = 0;
     const count = async (more: number): Promise<void> => {
       job.signal.throwIfAborted();
       bytes += more;
@@ -168,7 +169,8 @@ export class ImageLayers {
 
   /** Ensures that the files have the `wanted` layers, and returns the config. @throws ShoalError `notImplemented` if the image can move only whole */
   async export(job: LayerJob, { image, wanted, progress }: Export): Promise<Uint8Array> {
-    const [{ imageId, layers, signal }, { files }] = [job, this];
+    const { imageId, layers, signal } = job;
+    const { files } = this;
     const stored = async (): Promise<Uint8Array | undefined> =>
       (await this.need(wanted)).Missing.length === 0 ? await this.config(imageId) : undefined;
     const run = async (): Promise<Uint8Array> => {
@@ -184,7 +186,8 @@ export class ImageLayers {
 
   /** Loads the files above the layers that the engine has, and returns the image's id there. */
   async load(job: LayerJob, held: readonly HeldLayer[], expect: Expect): Promise<string> {
-    const [{ imageId: portableId, layers, signal }, { files }] = [job, this];
+    const { imageId: portableId, layers, signal } = job;
+    const { files } = this;
     const { config, blobs: stored } = await this.#blobs(job, held.length);
     const load = (blobs: readonly LayerBlob[], read: LayerFiles['read']): Promise<string> => {
       const image = { config, held, blobs };

@@ -150,7 +150,8 @@ async function load(
 
 /** Checks the archive even if the engine has the image, so that knowing an id does not give a client that image. */
 async function receive(holder: Holder, imageId: string, stream: ByteStream): Promise<void> {
-  const [{ engine, images }, { signal }] = [holder, stream];
+  const { engine, images } = holder;
+  const { signal } = stream;
   const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
   const untagged = untaggedArchive(new TarReader(() => stream.read()), {
     identity,
@@ -189,7 +190,8 @@ async function* readKept(holder: Holder, imageId: string, signal: AbortSignal): 
 }
 
 function layerStreams(holder: Holder, parts: LayerUploadsParts): readonly StreamHandler[] {
-  const [{ store }, uploads] = [parts, new LayerUploads(parts)];
+  const { store } = parts;
+  const uploads = new LayerUploads(parts);
   const send = async (stream: ByteStream, request: Uint8Array): Promise<void> => {
     const imageId = decodeUtf8(request);
     checkId(imageId);

@@ -43,16 +43,15 @@ export class LayerBases {
     signal: AbortSignal,
   ): Promise<{ readonly layers: readonly string[]; readonly image: LocalImage | undefined }> {
     const { engine, store } = this.#parts;
-    const [image, config] = [
-      await engine.find(keeperTag(imageId), signal),
-      await store.config(imageId),
-    ];
+    const image = await engine.find(keeperTag(imageId), signal);
+    const config = await store.config(imageId);
     return { image, layers: image?.layers ?? (config && layersOf(config)) ?? [] };
   }
 
   /** Gets the earlier image from another node if this one has lost it, so that the client need not send it. Returns true if it did. */
   async obtain({ earlier, isGuess }: BaseSearch, signal: AbortSignal): Promise<boolean> {
-    const [{ engine, store, images }, imageId] = [this.#parts, digestOf(earlier)];
+    const { engine, store, images } = this.#parts;
+    const imageId = digestOf(earlier);
     if (imageId === '' || isGuess) return false;
     if ((await engine.find(keeperTag(imageId), signal)) || (await store.whole(imageId)))
       return false;
@@ -61,7 +60,8 @@ export class LayerBases {
 
   /** Yields a message with the `Bases`, and then the index of their parts. */
   async *index(search: BaseSearch, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    const [{ store }, imageId] = [this.#parts, digestOf(search.earlier)];
+    const { store } = this.#parts;
+    const imageId = digestOf(search.earlier);
     const { layers = [], image } = imageId === '' ? {} : await this.describe(imageId, signal);
     using job = store.begin({ imageId, layers, work: 'scratch', signal });
     const wanted = replacedLayers(layers, search);
@@ -81,11 +81,13 @@ export class LayerBases {
     bases: readonly string[],
   ): Promise<void> {
     const { store } = this.#parts;
-    const [{ files }, meter] = [store, store.meter(job)];
+    const { files } = store;
+    const meter = store.meter(job);
     const rebuild = async (): Promise<void> => {
       await using opened = new AsyncDisposableStack();
       opened.use(store.leases.hold(job.imageId, bases));
-      const [stored, plain] = [await files.list(), new Array<PlainLayer>()];
+      const stored = await files.list();
+      const plain = new Array<PlainLayer>();
       for (const layer of deltas.length > 0 ? bases : []) {
         const blob = stored.get(layer);
         if (blob === undefined) throw lacksLayer();

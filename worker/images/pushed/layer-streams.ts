@@ -22,7 +22,8 @@ export async function sendLayers(
   await stream.write(transfer.message({ Layers: layers }));
   const need = transfer.needOf(await transfer.readMessage(new TarReader(() => stream.read())));
   const wanted = need.Missing.filter((layer) => layers.includes(layer));
-  let [said, writing] = [0, Promise.resolve()];
+  let said = 0;
+  let writing = Promise.resolve();
   const progress = (Exported: number): unknown => {
     if (Exported - said < progressBytes) return undefined;
     said = Exported;

@@ -33,7 +33,8 @@ export class LayerUploads {
   }
 
   async serve(stream: ByteStream): Promise<void> {
-    const [{ store }, { signal }] = [this.#parts, stream];
+    const { store } = this.#parts;
+    const { signal } = stream;
     const reader = new TarReader(() => stream.read());
     const request = await transfer.readMessage(reader);
     if (request.has('ID')) {
@@ -74,8 +75,10 @@ export class LayerUploads {
   }
 
   async #receive(request: JsonFields, reader: TarReader, stream: ByteStream): Promise<void> {
-    const [{ engine, store }, { signal }] = [this.#parts, stream];
-    const [imageId, sender] = [request.text('ID'), request.text('Stack')];
+    const { engine, store } = this.#parts;
+    const { signal } = stream;
+    const imageId = request.text('ID');
+    const sender = request.text('Stack');
     const sent = await transfer.readLayers(reader);
     const layers = transfer.digestsOf(layersOf(sent.config));
     const isStaged = request.flag('IsStaged');

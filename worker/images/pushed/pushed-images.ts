@@ -88,7 +88,8 @@ export class PushedImages {
 
   /** Loads the layers of `name:tag@id` for a later `ensure`, which must come before `signal` aborts. */
   async loadEarly(image: string, holder: ImageHolder, signal: AbortSignal): Promise<void> {
-    const [{ engine, log }, imageId] = [this.#parts, digestOf(image)];
+    const { engine, log } = this.#parts;
+    const imageId = digestOf(image);
     const load = async (expect: Expect): Promise<string | undefined> => {
       const show = this.#progressOf({ image, holder });
       let bytes = 0;
@@ -129,7 +130,8 @@ export class PushedImages {
    * @throws ShoalError `corrupt` if the engine cannot save all of it
    */
   async offer(image: LocalImage, signal: AbortSignal): Promise<string> {
-    const [{ engine }, { id, tags }] = [this.#parts, image];
+    const { engine } = this.#parts;
+    const { id, tags } = image;
     if (!image.hasManifest && !(await engine.usesContainerdStore(signal))) return id;
     const imageId = await engine.portableId(image, signal);
     if (tags.includes(keeperTag(id))) return id;
@@ -186,7 +188,8 @@ export class PushedImages {
     checkWholeFits: () => Promise<void>,
     signal: AbortSignal,
   ): Promise<boolean> {
-    const [{ engine, store }, imageId] = [this.#parts, digestOf(image)];
+    const { engine, store } = this.#parts;
+    const imageId = digestOf(image);
     if (store === undefined) return false;
     const use = async (job: LayerJob, fill: (held: number) => Promise<unknown>): Promise<true> => {
       if ((await store.need(job.layers.slice(0, 1))).Missing.length > 0) await checkWholeFits();
@@ -350,7 +353,8 @@ export class PushedImages {
     await this.report(digestOf(image), signal);
     const { clock } = this.#parts;
     let endMs: number | undefined;
-    let [pauseMs, least] = [1000, Infinity];
+    let pauseMs = 1000;
+    let least = Infinity;
     const arrived = (left: number): void => {
       if (left < least) [least, endMs, pauseMs] = [left, undefined, 1000];
     };
@@ -419,7 +423,8 @@ export class PushedImages {
   async #load(transfer: Load, signal: AbortSignal): Promise<string> {
     const { engine, cluster, log } = this.#parts;
     const { image, sizeBytes, holder, arrived, expect } = transfer;
-    const [imageId, show] = [digestOf(image), this.#progressOf(transfer)];
+    const imageId = digestOf(image);
+    const show = this.#progressOf(transfer);
     let bytes = 0;
     const progress = (done: number, total?: number): void => {
       if (total !== undefined && done > 0) arrived(total - (bytes = done));
@@ -467,7 +472,8 @@ export class PushedImages {
     progress: ByteProgress,
     signal: AbortSignal,
   ): Promise<string | undefined> {
-    const [{ store }, imageId] = [this.#parts, digestOf(transfer.image)];
+    const { store } = this.#parts;
+    const imageId = digestOf(transfer.image);
     return await this.#fetchLayers(transfer, {
       work: 'scratch',
       signal,
@@ -486,7 +492,8 @@ export class PushedImages {
     { image, holder: { nodeId }, isWhole }: Transfer,
     fetch: Omit<LayerFetch<Result>, 'imageId'>,
   ): Promise<Result | undefined> {
-    const [{ store, cluster }, imageId] = [this.#parts, digestOf(image)];
+    const { store, cluster } = this.#parts;
+    const imageId = digestOf(image);
     if (store === undefined || isWhole === true) return undefined;
     const target = {
       nodeId,

@@ -245,7 +245,8 @@ class SilentTunnels {
 
   /** @param listing undefined while the node has no working device */
   update(peers: readonly Peer[], listing: WireGuardListing | undefined): void {
-    const [nowMs, wallMs] = [this.#clock.nowMs(), this.#clock.wallMs()];
+    const nowMs = this.#clock.nowMs();
+    const wallMs = this.#clock.wallMs();
     const starts = peers.flatMap(({ nodeId, wireguardKey }) => {
       const listed = listing?.peers.get(wireguardKey);
       if (listed === undefined || hasSession(listed, wallMs)) return [];

@@ -55,7 +55,8 @@ export class TunnelTest {
 
   /** What the test has found in the current round. */
   get results(): Partial<MeshReport> {
-    const [plan, round] = [this.#parts.plan(), this.#round];
+    const plan = this.#parts.plan();
+    const round = this.#round;
     if (plan === undefined || !isSwitching(plan)) return {};
     if (plan.tunnel === undefined) return { tested: true };
     if (round?.number !== plan.meshRound) return { error: this.#error };
@@ -141,7 +142,8 @@ export class TunnelTest {
   #receive({ address, port }: UdpAddress, bytes: Uint8Array, send: Send): void {
     if (port !== tunnelTestPort || bytes.length < layout.bytes) return;
     const view = new DataView(bytes.buffer, bytes.byteOffset);
-    const [plan, round] = [this.#parts.plan(), this.#round];
+    const plan = this.#parts.plan();
+    const round = this.#round;
     const peer = plan?.peers.values().find(({ tunnelAddress }) => tunnelAddress === address);
     const kind = kinds[view.getUint8(layout.kind)];
     if (peer === undefined || kind === undefined) return;

@@ -114,7 +114,8 @@ export class Launcher {
 /** Reads up to and including `mark` and the exit code. */
 async function readTo(mark: string, pipe: Readable, maxLength: number): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
-  let [text, tail] = ['', ''];
+  let text = '';
+  let tail = '';
   const closed = (): void => reject(failure({ code: 'its launcher was killed' }));
   const received = (chunk: string): void => {
     text += chunk;

@@ -72,7 +72,8 @@ export class CompressedResponse {
       this.#client.respond(given.status === 304 ? notModifiedHead(given, request) : given);
       return;
     }
-    const [head, codings] = [withVary(given), acceptedCodings(request)];
+    const head = withVary(given);
+    const codings = acceptedCodings(request);
     const [coding] = codings;
     if (coding === undefined || (!head.hasBody && request.method !== 'HEAD'))
       this.#client.respond(head);

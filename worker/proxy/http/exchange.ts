@@ -488,7 +488,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   #askOtherVersion(): boolean {
     const { router, backends, clock } = this.#context;
     const { method, bodyLength } = this.#forward.request;
-    const [backend, route] = [this.#backend, router.currentRoute(this.#forward)];
+    const backend = this.#backend;
+    const route = router.currentRoute(this.#forward);
     const isRead = (method === 'GET' || method === 'HEAD') && bodyLength === 0;
     if (!isRead || this.#hasAskedOtherVersion || !backend || !route?.split) return false;
     const nowMs = clock.nowMs();

@@ -175,8 +175,10 @@ function compareGenerations(
   own: string,
   peer: string,
 ): 'covers' | 'older' | 'diverged' | 'unknown' {
-  const [ours, theirs] = [parse(own), parse(peer)];
-  const [[current], [peerCurrent]] = [ours, theirs];
+  const ours = parse(own);
+  const theirs = parse(peer);
+  const [current] = ours;
+  const [peerCurrent] = theirs;
   if (current === undefined || peerCurrent === undefined) return 'unknown';
   if (peerCurrent === justCreated || ours.includes(peerCurrent)) return 'covers';
   return current === justCreated || theirs.includes(current) ? 'older' : 'diverged';

@@ -11,7 +11,8 @@ export async function runLocalPass(
   signal: AbortSignal,
 ): Promise<void> {
   await using group = new TaskGroup(signal);
-  const [data, requests] = [new Pipe(group.signal, count), new Pipe(group.signal)];
+  const data = new Pipe(group.signal, count);
+  const requests = new Pipe(group.signal);
   const run = async (end: PassEnd, input: Pipe, output: Pipe): Promise<void> => {
     await end({ read: () => input.read(), write: (bytes) => output.write(bytes) }, group.signal);
     input.close();

@@ -33,7 +33,8 @@ export function cacheReclaimer(
 
 /** What the removal of these trees of one disk frees. A file with a hard link elsewhere frees nothing. */
 export async function freedBy(roots: readonly string[], signal: AbortSignal): Promise<Amount> {
-  const [freed, seen] = [{ bytes: 0, inodes: 0 }, new Map<string, number>()];
+  const freed = { bytes: 0, inodes: 0 };
+  const seen = new Map<string, number>();
   if (roots.length === 0) return freed;
   const args = ['-H', ...roots, '-printf', String.raw`%y %b %n %i\n`];
   const find = startProgram('find', args, { signal, stdio: ['ignore', 'pipe', 'ignore'] });

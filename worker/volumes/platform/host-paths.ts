@@ -76,9 +76,11 @@ export class HostPaths implements PathHost {
 }
 
 async function resolve(name: string, writers: () => Promise<Writers>): Promise<ResolvedPath> {
-  let [links, isRedirected] = [0, false];
+  let links = 0;
+  let isRedirected = false;
   const step = async (directory: string, entry: string): Promise<string> => {
-    const [path, link] = [join(directory, entry), await linkIn(directory, entry)];
+    const path = join(directory, entry);
+    const link = await linkIn(directory, entry);
     if (link === undefined) return path;
     links += 1;
     if (links > linksMax) throw lastingRefusal(`${name} leads through a loop of symbolic links`);

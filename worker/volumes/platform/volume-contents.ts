@@ -65,7 +65,8 @@ async function equalsShipped(root: string, signal: AbortSignal): Promise<boolean
   const { mtimeMs = 0 } = (await unless(['ENOENT'], lstat(`${root}/${recordName}`))) ?? {};
   const { shipped } = await readShipped(root);
   const missing = new Set(shipped.keys().filter((path) => path !== ''));
-  let [hasContent, hashedBytes] = [false, 0];
+  let hasContent = false;
+  let hashedBytes = 0;
   for await (const { path, place, dirent } of walk(root, wholeTree, signal)) {
     const isKnown = missing.delete(path);
     if (dirent.isDirectory() || path === recordName) continue;

@@ -231,7 +231,8 @@ export class NodeTrees {
   /** The seed ends before any container starts, so a volume with data either has it or must not get it. */
   async #seed(volume: HostVolume, work: FileWork): Promise<void> {
     const { host, volumes, log } = this.#parts;
-    const [{ name }, { signal }] = [volume, work];
+    const { name } = volume;
+    const { signal } = work;
     const { hash, seed } = await this.#client.findSeed(name, signal);
     if (seed === undefined) return;
     if (await host.isEmpty(volume)) {

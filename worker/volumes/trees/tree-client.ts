@@ -49,7 +49,8 @@ export class TreeClient {
     present: readonly TreeEntry[] = [],
   ): Promise<readonly TreeEntry[]> {
     const fetch = async (inner: AbortSignal): Promise<readonly TreeEntry[]> => {
-      const [base, work] = [encodeTree(present), { signal: inner, progress }];
+      const base = encodeTree(present);
+      const work = { signal: inner, progress };
       try {
         if (base.length >= minPatchedBytes) return await this.#fetch(hash, work, base);
       } catch (error) {

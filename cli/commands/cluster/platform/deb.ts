@@ -52,7 +52,8 @@ export function debianVersion(version: string): string {
 }
 
 export async function buildDeb(source: DebSource): Promise<Uint8Array> {
-  const [tree, control] = [new DebArchive(), new DebArchive()];
+  const tree = new DebArchive();
+  const control = new DebArchive();
   await addProgram(tree, source);
   await addHostFiles(tree, source.root);
   const data = await tree.gzip(source.compression);
@@ -82,7 +83,8 @@ export function readDebFields(bytes: Uint8Array): ReadonlyMap<string, string> | 
     if (text(0, arSignature.length) !== arSignature) return undefined;
     const members: Uint8Array[] = [];
     for (let at = arSignature.length; members.length < 3;) {
-      const [start, size] = [at + arHeaderBytes, Number.parseInt(text(at + 48, 10), 10)];
+      const start = at + arHeaderBytes;
+      const size = Number.parseInt(text(at + 48, 10), 10);
       if (!(start + size <= bytes.length)) return undefined;
       members.push(bytes.subarray(start, start + size));
       at = start + size + (size % 2);

@@ -66,7 +66,8 @@ async function runAsRoot(
   const marked = `echo ${startLine}; echo ${startLine} >&2; PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin\n${script}`;
   const asRoot = `set -- sh -c ${shellWord(marked)}; [ "$(id -u)" = 0 ] || set -- sudo -n "$@"; exec "$@"`;
   const child = await logins.start(destination, asRoot, signal);
-  const [stdout, stderr] = [collectText(child.stdout), collectText(child.stderr)];
+  const stdout = collectText(child.stdout);
+  const stderr = collectText(child.stderr);
   const { Readable } = process.getBuiltinModule('node:stream');
   const source = Readable.from(input instanceof Uint8Array ? [input] : input);
   const ended = Promise.withResolvers<number | null>();

@@ -12,7 +12,8 @@ export interface PasswordPrompt {
 }
 
 /** What sudo prints to ask for the password, and what its command prints first. */
-const [promptMark, rootMark] = ['shoal-sudo-password:', 'shoal-sudo-done'];
+const promptMark = 'shoal-sudo-password:';
+const rootMark = 'shoal-sudo-done';
 const triesMax = 3;
 
 /**

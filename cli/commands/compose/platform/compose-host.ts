@@ -28,7 +28,8 @@ export function folderHost(): ComposeHost | undefined {
 
 /** Like Compose, prefers the shell's path, because the name of a linked directory names the project. */
 function workingDirectory(): string {
-  const [real, logical = ''] = [process.cwd(), process.env['PWD']];
+  const real = process.cwd();
+  const logical = process.env['PWD'] ?? '';
   const isSame =
     logical.startsWith('/') && fs.existsSync(logical) && fs.realpathSync(logical) === real;
   return isSame ? logical : real;

@@ -55,7 +55,8 @@ export class Pages {
     if (path === '/') return ownPage(200, 'text/html', loginHtml);
     if (path === '/login.js') return ownPage(200, 'text/javascript', loginScript);
     if (!filePaths.test(path)) return undefined;
-    const [known, atMs] = [this.#files.get(path), performance.now()];
+    const known = this.#files.get(path);
+    const atMs = performance.now();
     if (known !== undefined && atMs - known.atMs < cacheMs) return known.page;
     const page = fetchFile(transport, path);
     this.#files.set(path, { atMs, page });

@@ -121,6 +121,7 @@ function newSecret(): string {
 }
 
 function isSecret(given: string | undefined, secret: string): boolean {
-  const [left, right] = [Buffer.from(given ?? ''), Buffer.from(secret)];
+  const left = Buffer.from(given ?? '');
+  const right = Buffer.from(secret);
   return left.length === right.length && timingSafeEqual(left, right);
 }

@@ -140,7 +140,7 @@ const volumes: Texts = {
   'volume-operation-failed':
     'The move, restore or import of a [volume](../guides/volumes.md) has failed, or its standby could not be added or removed.',
   'volume-anonymous':
-    "A service can lose the data in [a `VOLUME` that only its image declares](../guides/deploy.md#what-a-container-keeps). A new image no longer declares a path that has data.",
+    'A service can lose the data in [a `VOLUME` that only its image declares](../guides/deploy.md#what-a-container-keeps). A new image no longer declares a path that has data.',
   'restore-unfinished':
     'The [restore of the whole cluster](../guides/recovery.md#restoring-the-cluster) has not finished. It waits for nodes, for data or for services.',
   'container-frozen':

@@ -108,7 +108,8 @@ async function buildAll(
     const job = { ...parts, ...settingsOf(parts, recipe, builders), engine, isLocal, tags: given };
     try {
       const onNode = isOnNode ? await NodeBuild.begin(engine, scratch, inner) : undefined;
-      const [watch, log] = [new TriggerWatch(), new BuildOutput(hidden)];
+      const watch = new TriggerWatch();
+      const log = new BuildOutput(hidden);
       logs.set(service, log);
       const output = (text: string): void => {
         log.add(text);
@@ -134,6 +135,20 @@ async function buildAll(
       throw new CliError(`${start}: ${error.message}\nnothing was changed`);
     }
   };
+  const runs = startInOrder(recipes, build);
+  try {
+    return await Promise.all(runs);
+  } finally {
+    failed.abort();
+    await Promise.allSettled(runs);
+  }
+}
+
+/** Starts each build after those of its bases, and at most `parallelBuilds` at once. */
+function startInOrder(
+  recipes: readonly Recipe[],
+  build: (recipe: Recipe) => Promise<BuiltImage>,
+): readonly Promise<BuiltImage>[] {
   const runs = new Map<Recipe, Promise<BuiltImage>>();
   for (const [index, recipe] of recipes.entries()) {
     const earlier = [...basesOf(recipe, recipes), recipes[index - parallelBuilds]];
@@ -143,12 +158,7 @@ async function buildAll(
       ready.then(() => build(recipe)),
     );
   }
-  try {
-    return await Promise.all(runs.values());
-  } finally {
-    failed.abort();
-    await Promise.allSettled(runs.values());
-  }
+  return [...runs.values()];
 }
 
 /** Returns the recipes that the selected builder can build. For the others, it updates the engine's base images. */
@@ -158,7 +168,8 @@ async function prepareBuilders(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<Recipe, string>> {
   const selected = site.isLocal ? await selectedBuilder(docker, signal) : undefined;
-  const [builders, used] = [new Map<Recipe, string>(), new Set<string>()];
+  const builders = new Map<Recipe, string>();
+  const used = new Set<string>();
   const report = (line: string): void => context.err(`${printable(line)}\n`);
   for (const recipe of recipes) {
     const images = recipe.build.pull === true ? [] : outsideImages(recipe, recipes);

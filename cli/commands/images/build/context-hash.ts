@@ -31,7 +31,8 @@ export async function hashContext(
     );
   const hashFile = async (path: string, size: number): Promise<string> =>
     size <= smallFileBytes ? disk.sha256(disk.read(path)) : await docker.hashFile(path);
-  const [lines, closed] = [[] as string[], [] as string[]];
+  const lines = [] as string[];
+  const closed = [] as string[];
   const umask = disk.umask();
   for (const { name, type, link, size, mode = 0 } of entries) {
     signal.throwIfAborted();

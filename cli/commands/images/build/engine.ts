@@ -73,7 +73,8 @@ export async function findImage(
 function originOf(
   image: Sparse<InspectedImage>,
 ): Pick<EngineImage, 'id' | 'platform' | 'digests' | 'hasOwnDigest'> {
-  const [id, digests] = [image?.Id ?? '', image?.RepoDigests ?? []];
+  const id = image?.Id ?? '';
+  const digests = image?.RepoDigests ?? [];
   const platform = `${image?.Os ?? ''}/${image?.Architecture ?? ''}`;
   return { id, platform, digests, hasOwnDigest: digests.map(digestOf).includes(id) };
 }

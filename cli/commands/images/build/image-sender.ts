@@ -113,7 +113,8 @@ export class ImageSender implements AsyncDisposable {
   }
 
   async #send(push: Push & Upload, signal: AbortSignal): Promise<Chunks> {
-    const [context, { engine, image, tag, stack, copies = 0, progress }] = [this.#context, push];
+    const context = this.#context;
+    const { engine, image, tag, stack, copies = 0, progress } = push;
     const way = await this.#wayOf(push, signal);
     const response =
       way === 'layers' && (await this.#layers.push(push, push.report ?? (() => {}), signal));

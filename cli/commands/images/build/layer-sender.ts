@@ -22,7 +22,8 @@ type Chunks = AsyncIterable<Uint8Array>;
 
 const parallelUploads = 4;
 /** The later attempts of a push use no deltas. */
-const [deltaAttempts, maxAttempts] = [2, 4];
+const deltaAttempts = 2;
+const maxAttempts = 4;
 /** Only a larger delta is worth a request for what a broken transfer has left of it. */
 const minResumedBytes = 2 ** 20;
 const nothingMissing: LayerNeed = { Missing: [], Received: {} };
@@ -113,7 +114,8 @@ export class LayerSender implements AsyncDisposable {
 
   /** Only the first attempt leaves layers to the uploads of other images. */
   async #stage(upload: Upload, attempt: number, signal: AbortSignal): Promise<void> {
-    const [{ progress, image }, isFirst] = [upload, attempt === 1];
+    const { progress, image } = upload;
+    const isFirst = attempt === 1;
     using expected = this.#parts.exports.expect();
     using _ = { [Symbol.dispose]: () => (progress.activity = '') };
     progress.activity = 'asking the manager which layers it lacks';
@@ -145,7 +147,8 @@ export class LayerSender implements AsyncDisposable {
     mayUseDeltas: boolean,
     signal: AbortSignal,
   ): Promise<void> {
-    const [{ api }, { progress }] = [this.#parts, upload];
+    const { api } = this.#parts;
+    const { progress } = upload;
     const query = queryOf(upload);
     using maker = new DeltaMaker(
       api,

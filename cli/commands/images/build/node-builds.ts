@@ -72,7 +72,9 @@ export class NodeBuild {
 
   /** A failed build removes nothing, because the next one may reuse the stages of the last good one. */
   async end(isBuilt: boolean, signal: AbortSignal): Promise<void> {
-    const [engine, resultTag, before] = [this.#engine, this.#resultTag, this.#before];
+    const engine = this.#engine;
+    const resultTag = this.#resultTag;
+    const before = this.#before;
     if (before === undefined) return;
     // Tidying never fails a deploy. An engine refuses to remove an image that a container uses.
     const remove = (name: string): Promise<unknown> =>

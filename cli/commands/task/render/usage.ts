@@ -56,7 +56,8 @@ function serviceTable(usage: ClusterUsage, order: UsageOrder): string {
 
 function nodeTable(usage: ClusterUsage, order: UsageOrder): string {
   const rows = sorted(usage.Nodes, order).map((node) => {
-    const [used, total] = [node.MemoryBytes, node.Capacity.MemoryBytes];
+    const used = node.MemoryBytes;
+    const total = node.Capacity.MemoryBytes;
     return [
       ...firstCells(node),
       String(node.Capacity.CPUs),

@@ -135,7 +135,8 @@ async function* walk(
 
 function unreadable(path: string, error: unknown): unknown {
   if (at(error, 'errno') === undefined) return error;
-  const [reason, failed] = [readFailure(error), at(error, 'path')];
+  const reason = readFailure(error);
+  const failed = at(error, 'path');
   const why = reason.startsWith('Z_') ? 'its gzip data is incomplete or damaged' : reason;
   return new CliError(
     printable(`cannot read ${typeof failed === 'string' ? failed : path}: ${why}`),

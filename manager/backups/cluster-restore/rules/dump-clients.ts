@@ -30,7 +30,8 @@ function prerequisites(view: StoreView, { current: { spec } }: ServiceRow): read
 }
 
 function mayUse(view: StoreView, client: ServiceRow, { service, entries }: PendingDump): boolean {
-  const [own, database] = [client.current.spec, service.current.spec];
+  const own = client.current.spec;
+  const database = service.current.spec;
   const networks = new Set(database.task?.networks.map(({ target }) => target));
   return (
     (stackOf(own) !== '' && stackOf(own) === stackOf(database)) ||

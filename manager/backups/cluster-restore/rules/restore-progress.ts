@@ -118,11 +118,13 @@ export function volumeVerdict(view: StoreView, entry: RestoredVolume): StepStatu
   if (row === undefined) return done('was removed');
   const hold = lostHomeHold(view, row);
   if (hold !== undefined) {
-    const [whole, subject] = [holdText(hold), `${describeVolume(row.id)} `];
+    const whole = holdText(hold);
+    const subject = `${describeVolume(row.id)} `;
     const text = whole.startsWith(subject) ? whole.slice(subject.length) : whole;
     return hold.kind === 'transient' ? working(text) : failed(text);
   }
-  const [{ operation }, home] = [row, homeName(view, row)];
+  const { operation } = row;
+  const home = homeName(view, row);
   const dump = pendingDumpOf(view, entry.name);
   const gap = dump && dumpGap(view, dump);
   if (gap !== undefined) return failed(`${gap.reason}: ${gap.remedy}`);

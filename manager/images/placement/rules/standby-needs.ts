@@ -1,7 +1,7 @@
 // Decides which images a standby's node needs for a failover.
 import type { NodeId } from '../../../../common/pure/ids.ts';
 import type { FetchImageRequest } from '../../../../proto/gen/images.ts';
-import { followersOf } from '../../../standby/placement/standby-node.ts';
+import { followersOf } from '../../../volumes/rules/groups/group-volumes.ts';
 import { standbyNode } from '../../../standby/rules/pairs.ts';
 import { isJobSpec } from '../../../store/job.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';

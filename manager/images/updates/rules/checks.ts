@@ -140,7 +140,8 @@ export function hasImage({ digest }: TagMember, image: SeenImage): boolean {
 
 /** The images that some member lacks, and that would take no member back. Oldest first. */
 export function laterImages(group: TagGroup): readonly SeenImage[] {
-  const [{ members }, images = []] = [group, group.check?.images];
+  const { members } = group;
+  const images = group.check?.images ?? [];
   if (!isChecked(group)) return [];
   const running = images.findLastIndex((image) => members.some((one) => hasImage(one, image)));
   // The order of two running images is unknown, unless the tag names one of them now.
@@ -240,7 +241,8 @@ export function withTried(
 ): Draft {
   const digests = parts.flatMap(({ before, spec: { service } }) => {
     if (!before || !service || service.task?.container?.pushedImage) return [];
-    const [old, next] = [pinnedImage(view, before), pinnedImage(view, service)];
+    const old = pinnedImage(view, before);
+    const next = pinnedImage(view, service);
     return old !== next && canonicalTag(old) === canonicalTag(next)
       ? [old, next].map(digestOf)
       : [];

@@ -88,7 +88,8 @@ function decideByHealth(
     return blocked(
       `the failed release ${failed.number} may have damaged the data: roll that back, or deploy`,
     );
-  const [services, volumes] = [servicesOfStack(view, id), volumesOfStack(view, id)];
+  const services = servicesOfStack(view, id);
+  const volumes = volumesOfStack(view, id);
   const own = { stack: [id], volume: volumes, service: services.map((one): string => one.id) };
   const problem = problems
     .filter(({ Kind, Severity }) => Severity === 'critical' || illKinds.has(Kind))

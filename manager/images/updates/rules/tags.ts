@@ -121,7 +121,8 @@ function releasedPart(view: StoreView, { current: { spec } }: ServiceRow): PartR
 
 /** True if a person has set the service's image with `service update` or `service rollback`. */
 export function isSetByHand(view: StoreView, row: ServiceRow): boolean {
-  const [{ spec }, part] = [row.current, releasedPart(view, row)?.spec];
+  const { spec } = row.current;
+  const part = releasedPart(view, row)?.spec;
   const stack = view.row(Table.stacks, stackOf(spec));
   if (keptImageOf(stack, part?.name ?? '', { after: 0 }) === imageOf(spec)) return false;
   const known = stack?.tags?.setByHand ?? [];
@@ -130,7 +131,8 @@ export function isSetByHand(view: StoreView, row: ServiceRow): boolean {
 
 /** False for a built, pushed or local image, and for a digest that the user has written. */
 function followsTag(view: StoreView, spec: ServiceSpec): boolean {
-  const [image, written = ''] = [imageOf(spec), spec.labels.get('com.docker.stack.image')];
+  const image = imageOf(spec);
+  const written = spec.labels.get('com.docker.stack.image') ?? '';
   const isPushed = view
     .rowsBy(Table.pushedImages, tagKey(canonicalTag(image)))
     .some((row) => row.spec.versions.some((one) => !one.isConfined || one.stack === stackOf(spec)));

@@ -41,7 +41,8 @@ async function readTls({ ca, client }: NatsSettings): Promise<NonNullable<Creden
     tls.ca = pem;
   }
   if (client === undefined) return tls;
-  const [cert, key] = [await readSecret(client.cert), await readSecret(client.key)];
+  const cert = await readSecret(client.cert);
+  const key = await readSecret(client.key);
   check(client.cert, 'holds no PEM certificate', () => new X509Certificate(cert));
   const problem = `is not the unencrypted PEM key of ${client.cert.option}`;
   check(client.key, problem, () => createSecureContext({ cert, key }));

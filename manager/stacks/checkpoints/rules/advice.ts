@@ -40,7 +40,8 @@ type Place = Pick<CheckpointVolume, 'name' | 'nodeId'>;
 export function wayBack(view: StoreView, volumes: readonly Place[]): string {
   const moved = volumes.filter((one) => hasLeft(volumeRow(view, one.name), one));
   const commands = moved.flatMap(({ name, nodeId }) => {
-    const [node, row] = [view.node(asId<'node'>(nodeId)), volumeRow(view, name)];
+    const node = view.node(asId<'node'>(nodeId));
+    const row = volumeRow(view, name);
     // Volumes that services tie together move with the first of them.
     const first =
       row && volumeGroup(view, row).find(({ id }) => moved.some((one) => one.name === id));

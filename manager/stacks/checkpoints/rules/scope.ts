@@ -54,7 +54,8 @@ export function checkpointScope(
     .every(
       ({ source, volumeLabels: labels }) => !source.includes('{{') || stackOf({ labels }) === stack,
     );
-  const [rows, omitted] = [new Set<VolumeRow>(), new Map<string, OmissionKind>()];
+  const rows = new Set<VolumeRow>();
+  const omitted = new Map<string, OmissionKind>();
   const byName = Map.groupBy(uses, ({ name }) => name);
   for (const [name, all] of byName) {
     const row = all.some(isBound) ? volumeRow(view, name) : undefined;
@@ -94,7 +95,8 @@ function isCreated(view: StoreView, row: VolumeRow): boolean {
 }
 
 function obstacleOf(view: StoreView, row: VolumeRow): string | undefined {
-  const [node, place] = [homeNode(view, row), `volume ${row.id} is on ${homeName(view, row)}`];
+  const node = homeNode(view, row);
+  const place = `volume ${row.id} is on ${homeName(view, row)}`;
   if (node === undefined) return `${place}, which was removed`;
   if (nodeIs(node, 'down')) return `${place}, which is down`;
   if (isStalled(node)) return `${place}, and ${describeImpairment(node)}`;

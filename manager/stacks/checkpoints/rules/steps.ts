@@ -45,10 +45,8 @@ export function takingRelease(
 export function leftOutText(
   checkpoint: Pick<Checkpoint, 'volumes' | 'omitted'> | undefined,
 ): string | undefined {
-  const [omitted, unsaved] = [
-    checkpoint?.omitted[0],
-    checkpoint?.volumes.find((one) => one.unsaved),
-  ];
+  const omitted = checkpoint?.omitted[0];
+  const unsaved = checkpoint?.volumes.find((one) => one.unsaved);
   if (omitted) return `a checkpoint leaves out ${omitted.name} (${omitted.kind})`;
   return unsaved && `the checkpoint of ${unsaved.name} lacks what its database has only in memory`;
 }

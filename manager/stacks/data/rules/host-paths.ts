@@ -6,7 +6,8 @@ import type { StoreView } from '../../../store/view.ts';
 
 /** True when two paths are the same or one lies in the other. A volume's name overlaps only itself. */
 export function overlaps(one: string, other: string): boolean {
-  const [left, right] = [`${cleanPath(one)}/`, `${cleanPath(other)}/`];
+  const left = `${cleanPath(one)}/`;
+  const right = `${cleanPath(other)}/`;
   return one !== '' && other !== '' && (left.startsWith(right) || right.startsWith(left));
 }
 

@@ -42,7 +42,8 @@ export function migrationsOf(view: StoreView, stack: string): readonly Migration
 /** Also finds a job that has left the project for a few releases. */
 export function asMigration(view: StoreView, job: ServiceRow): Migration | undefined {
   const stack = view.row(Table.stacks, stackOf(job.current.spec));
-  const [kept, run] = [stack ? keptReleases(stack.releases) : [], latestRun(job)];
+  const kept = stack ? keptReleases(stack.releases) : [];
+  const run = latestRun(job);
   // A first release that has failed stays in place, and keeps no record of its dependencies.
   if (
     stack &&

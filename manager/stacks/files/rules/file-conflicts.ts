@@ -56,7 +56,8 @@ export function tasksWithNewFileDeploy(
   nodeId: NodeId,
 ): readonly TaskRow[] {
   if (event.table !== Table.stacks) return [];
-  const [was, is] = [latestRelease(event.before), latestRelease(event.after)];
+  const was = latestRelease(event.before);
+  const is = latestRelease(event.after);
   if (was?.id === is?.id && was?.state === is?.state) return [];
   return view
     .tasksOfNode(nodeId)

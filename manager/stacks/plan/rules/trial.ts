@@ -111,7 +111,8 @@ export function trySchedule(
     const moves = node !== undefined && mustMove(node, group);
     const anchor = moves ? undefined : node;
     const open = choicesOf(group, { anchor, loads, replaced, survey });
-    const [choices, error] = [withDrbd(view, group, open.choices), open.error ?? group.error];
+    const choices = withDrbd(view, group, open.choices);
+    const error = open.error ?? group.error;
     const best = bestAttempt(view, { members, choices: withinGroup(view, group, choices), loads });
     loads = best.loads;
     const home = best.errors.size === 0 ? best.home : undefined;

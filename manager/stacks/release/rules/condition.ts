@@ -368,7 +368,8 @@ function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): Obstacle {
     ];
   if (awaitsPredecessor(view, task)) return ['starting', 'waiting for its old task to stop'];
   if (task.reportedState === TaskState.preparing) return ['preparing', task.message || 'preparing'];
-  const [code = 'starting', text] = [taskCode(task, view), taskError(task, view)];
+  const code = taskCode(task, view) ?? 'starting';
+  const text = taskError(task, view);
   if (hold && code !== 'extra-replica') return ['volume', text || 'waiting for its volume'];
   const hasEnded =
     code === 'unhealthy' || code === 'exited' || code === 'reboot' || code === 'failed';

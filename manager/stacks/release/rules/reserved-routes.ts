@@ -22,10 +22,8 @@ export function reservedRoutes(view: StoreView): ReadonlyMap<string, HttpRoute> 
   for (const release of view.rows(Table.stacks).flatMap((stack) => latestRelease(stack) ?? [])) {
     // A failed release keeps its parts until its guarded paths are covered.
     const parts = release.state === ReleaseState.releaseSucceeded ? [] : partsOf(view, release);
-    const [old, next] = [
-      parts.flatMap(({ before }) => before ?? []),
-      parts.flatMap(({ spec }) => spec.service ?? []),
-    ];
+    const old = parts.flatMap(({ before }) => before ?? []);
+    const next = parts.flatMap(({ spec }) => spec.service ?? []);
     for (const spec of release.endedAtMs === 0 ? old : [])
       for (const route of routesOf(spec)) {
         const hosts = commonHosts([route], next.flatMap(routesOf));

@@ -8,7 +8,8 @@ import { changedNothing } from '../../../../common/pure/stacks/unchanged-cause.t
 
 /** Says where a release stands, for the timeline and the list of problems. */
 export function releaseSentence(stack: string, release: Release): string {
-  const [cause, secondCause] = [release.failure?.cause, release.rollbackFailure?.cause];
+  const cause = release.failure?.cause;
+  const secondCause = release.rollbackFailure?.cause;
   const tally = tallyText(release.tally);
   const but = release.siteFailure && ` (but ${release.siteFailure})`;
   const predicates: Readonly<Record<ReleaseState, string>> = {

@@ -74,7 +74,8 @@ export function stackDetails(
   view: StoreView,
   name: string,
 ): Omit<http.Stack, 'Commands' | 'Contents'> | undefined {
-  const [stack, services] = [view.row(Table.stacks, name), servicesOfStack(view, name)];
+  const stack = view.row(Table.stacks, name);
+  const services = servicesOfStack(view, name);
   const seeded = seededByStack(view, name);
   if (stack === undefined && services.length + seeded.length === 0) return undefined;
   const releases = allReleases(stack?.releases);

@@ -43,9 +43,11 @@ export function databasesToKeep(
   release: Release,
   nowMs: number,
 ): readonly KeptService[] {
-  const [parts, images] = [partsOf(view, release), knownImages(view, stack.id)];
+  const parts = partsOf(view, release);
+  const images = knownImages(view, stack.id);
   return parts.flatMap((part) => {
-    const [{ name, service: spec }, row] = [part.spec, serviceOfPart(view, part)];
+    const { name, service: spec } = part.spec;
+    const row = serviceOfPart(view, part);
     if (!spec || !row || part.step?.state !== StepState.stepWritten) return [];
     // The record stays as it was at the release's start.
     const data = databaseData(view, stack.memory.data?.mounts ?? [], spec);
@@ -86,7 +88,8 @@ function whyKept(
   data: DatabaseData,
   { state, isBlameless }: { readonly state: Condition['state']; readonly isBlameless: boolean },
 ): string | undefined {
-  const [step, image] = [stepOf(images, data), imageOf(data.spec)];
+  const step = stepOf(images, data);
+  const image = imageOf(data.spec);
   if (typeof step === 'string') {
     // Some images name no version. A successor that works is the safe choice, except for a PostgreSQL, which converts nothing.
     // An application may only embed a database or share its volume, and must not keep the version that has failed.

@@ -31,7 +31,8 @@ export function replicaHold(view: StoreView, task: TaskRow): VolumeHold | undefi
 /** On another node, a second server would acknowledge writes to a copy that nobody keeps. */
 export function databaseHold(view: StoreView, spec: ServiceSpec): VolumeHold | undefined {
   for (const mount of commonMounts(spec)) {
-    const [volume, database] = [volumeOf(spec, mount), databaseIn(view, spec, mount)];
+    const volume = volumeOf(spec, mount);
+    const database = databaseIn(view, spec, mount);
     if (database === undefined) continue;
     const why = `${describeVolume(volume)} holds ${database} data, which a second replica would damage or split`;
     return extraReplicaHold(spec, volume, why);

@@ -28,7 +28,8 @@ export function companionsOf(view: StoreView, volumes: readonly VolumeRow[]): re
   const [first] = volumes;
   if (first === undefined) return [];
   const users = usersOf(view, volumes);
-  const [{ nodeId }, node] = [first.home, homeNode(view, first)];
+  const { nodeId } = first.home;
+  const node = homeNode(view, first);
   const isHere = ({ service, volumes: own, pins, spreads, matches }: Member): boolean => {
     if (own.length > 0) return own.some(({ home }) => home.nodeId === nodeId);
     if (pins.length > 0) return pins.includes(nodeId);
@@ -84,5 +85,13 @@ function cannotLeave(view: StoreView, members: readonly Member[], node: NodeRow)
         fixedNodeId === node.id || volumes.some(({ id }) => isHostPath(id)),
     ) ||
     !view.nodes().some((other) => isOpen(other) && members.every(({ matches }) => matches(other)))
+  );
+}
+
+/** The services that run wherever the volumes are. */
+export function followersOf(view: StoreView, volumes: readonly VolumeRow[]): readonly ServiceRow[] {
+  const companions = companionsOf(view, volumes).map(({ service }) => service);
+  return [...new Set([...usersOf(view, volumes), ...companions])].filter(
+    ({ current }) => current.spec.oneOff === undefined,
   );
 }

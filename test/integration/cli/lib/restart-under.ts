@@ -18,7 +18,8 @@ interface Restart {
 export async function restartUnder(restart: Restart): Promise<Outcome> {
   const { host, line, waits, variables } = restart;
   const { child, outcome } = startShoal(host, line.split(' '), '', variables);
-  const [waiting, noticed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const waiting = Promise.withResolvers<void>();
+  const noticed = Promise.withResolvers<void>();
   let output = '';
   for (const stream of [child.stdout, child.stderr])
     stream?.on('data', (text: string) => {

@@ -11,7 +11,9 @@ import { Namespaces } from '../../lib/namespaces.ts';
 
 const signal = new AbortController().signal;
 const udpHostPath = new URL('../../../../node/doctor/host/udp-host.ts', import.meta.url).pathname;
-const [source, address, port] = ['10.98.1.2', '10.98.2.2', 4789];
+const source = '10.98.1.2';
+const address = '10.98.2.2';
+const port = 4789;
 const full = 0xffff;
 let sender: Namespaces, router: Namespaces, receiver: Namespaces;
 
@@ -20,7 +22,8 @@ beforeEach(async () => {
   receiver = await Namespaces.hold('receiver', { setUp: '' });
   router = await Namespaces.hold('router', { setUp: 'sysctl -qw net.ipv4.ip_forward=1' });
   for (const [index, host] of [sender, receiver].entries()) {
-    const [device, net] = [`to${index + 1}`, `10.98.${index + 1}`];
+    const device = `to${index + 1}`;
+    const net = `10.98.${index + 1}`;
     await sh(router, `ip link add ${device} up type veth peer name eth0 netns ${host.pid}`);
     await sh(router, `ip addr add ${net}.1/24 dev ${device}`);
     await sh(host, `ip addr add ${net}.2/24 dev eth0; ip link set eth0 up`);
@@ -63,7 +66,8 @@ function proberOf(host: Namespaces, recordings: Recordings): PathProber {
 
 async function probe(mtuBytesMax = 0, seenSource = source) {
   await using recordings = new Recordings(partsOf(receiver));
-  const [from, to] = [proberOf(sender, recordings), proberOf(receiver, recordings)];
+  const from = proberOf(sender, recordings);
+  const to = proberOf(receiver, recordings);
   const token = 0xfedc_ba98;
   const targets = [newProbeTarget({ address, port, measureMtu: true })];
   await to.record(token);

@@ -325,7 +325,9 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
       const job = { ...home, name: 'renewed', pass: BackupPass.passStopped, series, isManual };
       return (await node.backUp(job, signal)).snapshots[0];
     };
-    const [old, , newest] = [await take('1'), await take('2'), await take('2')];
+    const old = await take('1');
+    await take('2');
+    const newest = await take('2');
     const manual = await take('2', true);
     expect(await forget('renewed', { last: 1 }, '2')).toEqual([old, newest, manual]);
   });
@@ -544,11 +546,9 @@ describe('a restore', { timeout: 120_000 }, () => {
   });
 
   it('that a crash has interrupted is undone at the next start, or before a task starts', async () => {
-    const [filling, halfway, guarded] = [
-      await newVolume('filling'),
-      await newVolume('halfway'),
-      await newVolume('guarded'),
-    ];
+    const filling = await newVolume('filling');
+    const halfway = await newVolume('halfway');
+    const guarded = await newVolume('guarded');
     const work = ({ directory }: HostVolume): string => join(dirname(directory), 'shoal-restore');
     await mkdir(join(work(filling), 'filling/_data'), { recursive: true });
     for (const volume of [halfway, guarded]) {

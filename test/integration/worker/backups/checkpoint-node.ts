@@ -12,7 +12,8 @@ import { newCheckpointVolume } from '../../../../proto/gen/objects.ts';
 
 /** A node's backup server on a real engine. */
 export function checkpointNode(engine, directory) {
-  const [clock, { signal }] = [new NodeClock(), new AbortController()];
+  const clock = new NodeClock();
+  const { signal } = new AbortController();
   const host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
   const ports = hostBackupPorts(engine.connection, directory, diskOwner());
   const copies = new LocalCopies({

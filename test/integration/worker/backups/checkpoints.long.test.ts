@@ -149,7 +149,8 @@ test('a node ends its pause and keeps no checkpoint, unless the leader confirms 
 });
 
 test('an automatic one needs no reflinks, and leaves 15 % of the disk free', async () => {
-  const [plain, cloned] = [await newVolume('b4', 'ext4'), await newVolume('b5', 'xfs', '10G')];
+  const plain = await newVolume('b4', 'ext4');
+  const cloned = await newVolume('b5', 'xfs', '10G');
   const allocate = ({ directory }, file, size) =>
     run('fallocate', ['-l', size, join(directory, file)]);
   for (const volume of [plain, cloned]) await allocate(volume, 'large', '201MB');

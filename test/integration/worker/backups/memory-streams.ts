@@ -5,7 +5,8 @@ import { memoryConnection } from '../../../../common/run/rpc/memory-connection.t
 
 /** Opens streams to a handler in this process. */
 export function streamsTo(server): StreamOpener {
-  const [clock, { signal }] = [new NodeClock(), new AbortController()];
+  const clock = new NodeClock();
+  const { signal } = new AbortController();
   return {
     openStream: async ({ request }, inner) => {
       const [near, far] = memoryConnection(signal);

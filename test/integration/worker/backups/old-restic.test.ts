@@ -19,7 +19,8 @@ const access = newResticRepository({
   password: 'password',
   createsOldFormat: true,
 });
-const [program, cacheDirectory] = [join(root, 'restic'), join(root, 'cache')];
+const program = join(root, 'restic');
+const cacheDirectory = join(root, 'cache');
 const repository = new Restic(access, { program, cacheDirectory });
 const checker = new ResticChecker(new ResticRunner(access, { program, cacheDirectory }), {
   scratch: new ScratchSpace(join(root, 'scratch'), diskOwner()),

@@ -75,7 +75,8 @@ describe.each(layouts)('with %s', { timeout: 300_000 }, (_, mount) => {
   test('the next daemon thaws a marked container while the engine hangs', async () => {
     await docker('pause', ids[0]);
     await writeFile(at('node/paused', ids[0]), '');
-    const [before, pid] = [await size(), Number(await readFile(at('pid'), 'utf8'))];
+    const before = await size();
+    const pid = Number(await readFile(at('pid'), 'utf8'));
     process.kill(pid, 'SIGSTOP');
     const next = daemon('alive', '0');
     try {

@@ -30,7 +30,8 @@ async function setUp(type, script) {
   const root = await mkdtemp(join(tmpdir(), 'shoal-shadows-'));
   onTestFinished(() => rm(root, { recursive: true }));
   await mountDisk(join(root, 'disk'), type);
-  const [home, node] = [join(root, 'disk/data'), join(root, 'disk/node')];
+  const home = join(root, 'disk/data');
+  const node = join(root, 'disk/node');
   const directory = join(home, '_data');
   await sh(root, `mkdir -p ${directory}; cd ${directory}; ${script}`);
   const shadows = new HostShadowCopies(node, diskOwner());
@@ -189,7 +190,8 @@ describe('the copy of a checkpoint', { timeout: 60_000 }, () => {
     const { directory, home, open, shadows } = await withVolume('echo 1 > file');
     await (await open())[Symbol.asyncDispose]();
     expect(await readdir(home)).toEqual(['_data', 'shoal-unfinished']);
-    const [owner, { reclaimer }] = [diskOwner(), shadows.unfinished];
+    const owner = diskOwner();
+    const { reclaimer } = shadows.unfinished;
     owner.serve({ labels: () => new Map(), reclaimers: [reclaimer] });
     const parts = { owner, clock: new NodeClock(), log: new KeptLog(), changed: () => undefined };
     const watch = new ThresholdWatch({ ...parts, directories: async () => reclaimer.paths() });

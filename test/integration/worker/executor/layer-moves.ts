@@ -16,9 +16,11 @@ const layerOf = (bytes) => Buffer.concat([tarFile('file', randomBytes(bytes)), B
 /** Loads two images with one base, exports the second's top layer, and then all of it once the first is gone. */
 export async function moveTopLayer(socketPath: string): Promise<object> {
   await using client = new EngineClient(socketPath);
-  const [engine, base] = [client.images, layerOf(9e6)];
+  const engine = client.images;
+  const base = layerOf(9e6);
   const load = async (tag) => {
-    const [files, contents] = [newFiles(), [base, layerOf(9)]];
+    const files = newFiles();
+    const contents = [base, layerOf(9)];
     const diff_ids = contents.map(sha256);
     const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
     const text = JSON.stringify({
@@ -28,7 +30,8 @@ export async function moveTopLayer(socketPath: string): Promise<object> {
     });
     const all = [Buffer.from(text), ...contents];
     for (const one of all) await files.add([one], all.map(sha256));
-    const [stored, held] = [await files.list(), await engine.heldLayers(diff_ids, signal)];
+    const stored = await files.list();
+    const held = await engine.heldLayers(diff_ids, signal);
     const [config, ...blobs] = all.map((one) => stored.get(sha256(one)));
     const archive = layerArchive(files, { config, held, blobs: blobs.slice(held.length) });
     await engine.tag(await engine.load(archive, signal), tag, signal);
@@ -36,8 +39,10 @@ export async function moveTopLayer(socketPath: string): Promise<object> {
   };
   const save = engine.save.bind(engine);
   const exported = async (tag, from) => {
-    const [files, image] = [newFiles(), await engine.find(tag, signal)];
-    let [bytes, saves] = [0, 0];
+    const files = newFiles();
+    const image = await engine.find(tag, signal);
+    let bytes = 0;
+    let saves = 0;
     engine.save = (...all) => ((saves += 1), save(...all));
     const meter = (blob) => watched(blob, (more) => (bytes += more));
     await engine.export(image, { files, wanted: image.layers.slice(from), meter }, signal);
@@ -45,7 +50,8 @@ export async function moveTopLayer(socketPath: string): Promise<object> {
   };
   await load('app:1');
   await exported('app:1', 0);
-  const [held, top] = [await load('app:2'), await exported('app:2', 1)];
+  const held = await load('app:2');
+  const top = await exported('app:2', 1);
   await engine.remove('app:1', signal);
   // A killed process has left this tag. Only a push removes it.
   if (top.saves === 0) await engine.tag('app:2', '127.0.0.1:5/shoal-export:5', signal);

@@ -64,7 +64,8 @@ test.each(hasContainerdStore ? ['classic', 'containerd'] : ['classic'])(
     );
     const upload = (id, ...chunks) =>
       handler.serve({ signal, read: async () => chunks.shift() }, Buffer.from(id));
-    const [old, next] = [imageWith('old'), imageWith('next')];
+    const old = imageWith('old');
+    const next = imageWith('next');
 
     // Unfiltered, such an archive sets its tag. The engine then prints that in place of an id.
     await expect(engine.load(Readable.from([tar(old.files)]), signal)).rejects.toThrow(

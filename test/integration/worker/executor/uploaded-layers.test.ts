@@ -11,7 +11,8 @@ import { imageServer } from '../../../../worker/images/pushed/image-server.ts';
 const json = (value) => Buffer.from(JSON.stringify(value));
 const digest = (bytes) => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 const path = (bytes) => `blobs/${digest(bytes).replace(':', '/')}`;
-const [small, large] = [Buffer.from('layer'), randomBytes(9_000_001)];
+const small = Buffer.from('layer');
+const large = randomBytes(9_000_001);
 const packed = gzipSync(large, { level: 0 });
 
 /** Uploads `sent` for an image of the layer `named`. Returns true if the engine gets the same bytes. */

@@ -8,7 +8,8 @@ import { readChecksums } from '../../../../worker/standby/platform/checksums.ts'
 test('reads the checksums of blocks and chunks with direct I/O', async ({ signal }) => {
   const directory = await mkdtemp('/var/tmp/shoal-checksums-');
   onTestFinished(() => rm(directory, { recursive: true }));
-  const [path, content] = [`${directory}/image`, randomBytes(3 * 2 ** 20)];
+  const path = `${directory}/image`;
+  const content = randomBytes(3 * 2 ** 20);
   await writeFile(path, content);
   for (const chunkBytes of [4096, 2 ** 20]) {
     const sums = await readChecksums(

@@ -21,7 +21,10 @@ import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const { signal } = new AbortController();
 const clock = new VirtualClock();
-let [root, labels, served, duringExport] = ['', {}, undefined, undefined];
+let root = '';
+let labels = {};
+let served = undefined;
+let duringExport = undefined;
 let idMapping = '';
 
 const sh = (script) =>

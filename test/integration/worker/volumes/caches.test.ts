@@ -31,7 +31,8 @@ test('a file is freed only with its last link', async () => {
 
 test("restic's cache stays during and between its runs, and their records always", async () => {
   const root = folderWith(`mkdir runs ${'a'.repeat(64)}`);
-  const [busy, exit] = [new ResticCache(root), Promise.withResolvers()];
+  const busy = new ResticCache(root);
+  const exit = Promise.withResolvers();
   const [listed] = await busy.unused();
   const running = busy.useUntil(exit.promise);
   await listed.remove();
@@ -43,7 +44,8 @@ test("restic's cache stays during and between its runs, and their records always
 });
 
 test('an unfinished copy stays once a checkpoint has taken it up', async () => {
-  const [source, unfinished] = [folderWith('touch taken left'), new UnfinishedShadows()];
+  const source = folderWith('touch taken left');
+  const unfinished = new UnfinishedShadows();
   for (const work of [`${source}/taken`, `${source}/left`])
     unfinished.add({ source, work, remove: async () => rmSync(work) });
   const listed = await unfinished.unused();

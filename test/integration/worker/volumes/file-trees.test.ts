@@ -33,7 +33,9 @@ afterEach(() => {
 
 function newNode() {
   const manager = { archives: new Map(), seed: '', isDown: false, failsToEnd: false };
-  const [users, tasks, reported] = [[], [], {}];
+  const users = [];
+  const tasks = [];
+  const reported = {};
   const openStream = async ({ request }) => {
     if (manager.isDown) throw new ShoalError('timeout', 'no answer');
     const [hash, form] = Buffer.from(request).toString().split(' ');
@@ -460,7 +462,8 @@ describe.each([{ writable: false }, { writable: true }])(
       'a power cut leaves each file old or new, and the next start has a whole version',
       { timeout: 120_000 },
       async () => {
-        const [image, cuts] = [`${root}.img`, []];
+        const image = `${root}.img`;
+        const cuts = [];
         const sh = (line, ...args) => execFileSync('sh', ['-ec', line, 'sh', ...args]);
         // Without `auto_da_alloc`, a rename does not flush the file's data.
         const mount = (file) => {

@@ -155,7 +155,8 @@ test('converts tied volumes and back, with their labels, owners and last writes'
   run('db', 'echo 3 >> /v/rows', asTask);
   expect(fs.readFileSync(join(scratch, 'db/_data/rows'), 'utf8')).toBe('1\n2\n3\n');
 
-  const [[stale], [changed]] = [await rig.kept('db'), await rig.kept('logs')];
+  const [stale] = await rig.kept('db');
+  const [changed] = await rig.kept('logs');
   const asPair = { name: 'db', home: rig.volumes[0].home };
   expect(asPair.home.staleCopyIds).toEqual([stale.copyId]);
   await rig.pairs.removeKept({ ...stale, onlyStale: true }, signal);

@@ -8,7 +8,8 @@ import { TaskDatabases } from '../../../../worker/volumes/task-databases.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 test('a search between the end of a container and the news of it forgets no database', async () => {
-  const [clock, host] = [new VirtualClock(), new EngineDatabases({})];
+  const clock = new VirtualClock();
+  const host = new EngineDatabases({});
   const found = { database: 'SQLite', path: '/data/app.db', isServer: false };
   const find = vi.spyOn(host, 'find').mockResolvedValueOnce([found]);
   const databases = new TaskDatabases({ host, clock, changed: () => undefined });

@@ -28,7 +28,8 @@ test.each([
   ['app.db', 'SQLite format 3\0', 'SQLite'],
   ['Thumbs.db', 'pictures', ''],
 ])('classifies a volume with %s, and follows no link to it', async (path, text, database) => {
-  const [own, linking] = [volume(), volume()];
+  const own = volume();
+  const linking = volume();
   own.write(path, text);
   fs.symlinkSync(own.root, join(linking.root, 'link'));
   expect(await own.read()).toMatchObject({ database, databaseFile: database && path });

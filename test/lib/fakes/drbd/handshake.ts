@@ -4,7 +4,8 @@ import { justCreated, type ModelCopy } from './copy.ts';
 /** The copy to resync from, by generation ids. */
 function byIds(one: ModelCopy, other: ModelCopy) {
   const ends = [one, other];
-  const [ours, theirs] = [one.meta.ids, other.meta.ids];
+  const ours = one.meta.ids;
+  const theirs = other.meta.ids;
   if (ours[0] === theirs[0]) {
     const marked = ends.filter(({ meta }) => meta.ids[1] !== 0);
     if (marked.length === 1) return marked[0];

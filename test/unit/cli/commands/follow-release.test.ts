@@ -83,7 +83,8 @@ test.for([
   [{ Checkpoint: { State: 'skipped', Reason: 'slow', Omitted: [] } }, /^0 no checkpoint: slow/],
   [{ DataUndoable: true }, /^1000 .*rollback shop --data --undo/],
 ])('%j is printed in time', async ([{ Checkpoint, DataUndoable }, text]) => {
-  let [nowMs, errors] = [0, ''];
+  let nowMs = 0;
+  let errors = '';
   const context = {
     api: {
       call: async () => ({

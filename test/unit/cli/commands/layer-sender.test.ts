@@ -14,17 +14,17 @@ import { ask } from '../../../../manager/images/pushed/image-copies.ts';
 import { admin, appLayer, imageOf, newDisk, node, signal } from '../../../lib/layer-nodes.ts';
 
 const base = Buffer.alloc(200_000, 'base');
-const [old, edited, rebuilt] = [
-  await imageOf(base, appLayer(1)),
-  await imageOf(base, appLayer(1, 'one more line')),
-  await imageOf(base, appLayer(2, 'one more line')),
-];
+const old = await imageOf(base, appLayer(1));
+const edited = await imageOf(base, appLayer(1, 'one more line'));
+const rebuilt = await imageOf(base, appLayer(2, 'one more line'));
 const layerBytes = appLayer(1).length;
 const pathOf = (content) => `blobs/sha256/${sha256(Buffer.from(content)).slice(7)}`;
 
 /** A fresh client, whose engine can export only whole images. */
 function client(manager, { rights = admin, earlier = old, before = async () => {} } = {}) {
-  const [saves, paths, images] = [[], [], new Map()];
+  const saves = [];
+  const paths = [];
+  const images = new Map();
   const engine = {
     stream: async ({ query: { names } }) => {
       saves.push(names);
@@ -128,10 +128,8 @@ describe('a rebuilt layer costs what changed in it', () => {
 
   test('in a layer that is no tar archive', async () => {
     const n1 = node();
-    const [earlier, image] = [
-      await imageOf(appLayer(1).subarray(9)),
-      await imageOf(appLayer(1, 'x').subarray(5)),
-    ];
+    const earlier = await imageOf(appLayer(1).subarray(9));
+    const image = await imageOf(appLayer(1, 'x').subarray(5));
     await n1.upload(earlier);
     expect(await client(n1, { earlier }).push(image)).toBeLessThan(0.05 * layerBytes);
   });
@@ -164,7 +162,8 @@ describe('a layer travels whole', () => {
 });
 
 test('a large delta continues after a cut', async () => {
-  const [n1, random] = [await holderOfOld(), seededRandom(3)];
+  const n1 = await holderOfOld();
+  const random = seededRandom(3);
   const added = Uint8Array.from({ length: 3e6 }, () => random.u32());
   const image = await imageOf(base, Buffer.concat([tarFile('added', added), appLayer(1)]));
   n1.wire.cutAt = n1.wire.bytes + 2.5e6;
@@ -173,7 +172,8 @@ test('a large delta continues after a cut', async () => {
 });
 
 test('images share one whole export and the upload of their new layer, and staging loads nothing', async () => {
-  const [n1, layer] = [node(), appLayer(3)];
+  const n1 = node();
+  const layer = appLayer(3);
   const images = [await imageOf(layer, 'web'), await imageOf(layer, 'worker')];
   const sender = client(n1, { earlier: null });
   await Promise.all(images.map(sender.stage));
@@ -216,7 +216,8 @@ describe('a stack token', () => {
     [1000, 'its digest differs'],
     [layerBytes + 1, 'copies bytes that its bases lack'],
   ])('cannot store other content under a digest by copying %i bytes', async ([bytes, text]) => {
-    const [n1, claimed] = [await holderOfOld(), await imageOf('claimed')];
+    const n1 = await holderOfOld();
+    const claimed = await imageOf('claimed');
     await expect(
       n1.send(claimed, { Stack: 'shop', Own: [old.id] }, await deltaOf(bytes, claimed)),
     ).rejects.toThrow(text);
@@ -224,7 +225,8 @@ describe('a stack token', () => {
   });
 
   test("gains no image by staging a config that names another stack's layers", async () => {
-    const [n1, copy] = [await holderOfOld({ Stack: 'shop' }), await imageOf(appLayer(1))];
+    const n1 = await holderOfOld({ Stack: 'shop' });
+    const copy = await imageOf(appLayer(1));
     const onlyConfig = () => [tarFile('config', copy.config), message({ blobs: [] })];
     await n1.send(copy, { ...stranger, IsStaged: true }, onlyConfig());
     expect(await n1.server.images.isStored(copy.id)).toBe(false);

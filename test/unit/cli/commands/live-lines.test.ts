@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { liveLines } from '../../../../cli/commands/live-lines.ts';
 
 test('without a terminal, the changed lines are printed after each pause, until the end', async () => {
-  const [printed, pauses, wakes] = [[], new Set(), []];
+  const printed = [];
+  const pauses = new Set();
+  const wakes = [];
   const sleep = (ms) => new Promise((resolve) => pauses.add(ms) && wakes.push(resolve));
   const context = {
     clock: { sleep },

@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import { runNodeDf } from '../../../../cli/commands/node/df.ts';
 
 test('node df prints the quick nodes first, and asks only the slow one again', async () => {
-  const [queries, printed] = [[], []];
+  const queries = [];
+  const printed = [];
   const disk = (Hostname) => ({ Hostname, Path: '/d', Bytes: 4, UsedBytes: 1, Users: [] });
   const missing = (ID, Code) => ({ ID, Hostname: ID, Code, Reason: Code });
   const slow = missing('b', 'measuring');

@@ -22,11 +22,9 @@ const copy = (Node, State, hour, more = {}) => ({
   ...(hour && { Size: 2 ** 30, ChangedAt: `2026-01-01T${hour}:00:00Z` }),
   ...more,
 });
-const [home, stale, diverged] = [
-  copy('n1', 'home', '10'),
-  copy('n2', 'stale', '07'),
-  copy('n3', 'diverged', '09'),
-];
+const home = copy('n1', 'home', '10');
+const stale = copy('n2', 'stale', '07');
+const diverged = copy('n3', 'diverged', '09');
 const pg = {
   Name: 'pg',
   Home: { NodeID: 'n1', Node: 'n1', State: 'ready' },

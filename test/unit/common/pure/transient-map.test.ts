@@ -8,9 +8,12 @@ import { TransientMap } from '../../../../common/pure/transient-map.ts';
 
 test('holds what a Map holds, in the same order', () => {
   const random = seededRandom(1);
-  const [ours, plain] = [new TransientMap<number, number>(), new Map<number, number>()];
+  const ours = new TransientMap<number, number>();
+  const plain = new Map<number, number>();
   for (let step = 1; step <= 2000; step += 1) {
-    const [come, gone, asked] = [random.below(40), random.below(40), random.below(40)];
+    const come = random.below(40);
+    const gone = random.below(40);
+    const asked = random.below(40);
     for (const map of [ours, plain]) {
       map.set(come, step);
       map.delete(gone);

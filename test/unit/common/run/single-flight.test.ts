@@ -43,7 +43,8 @@ describe('SingleFlight', () => {
         });
       });
     };
-    const [first, second] = [new AbortController(), new AbortController()];
+    const first = new AbortController();
+    const second = new AbortController();
     const reasons = [new Error('first'), new Error('second')];
     const calls = [flights.run('a', work, first.signal), flights.run('a', work, second.signal)];
     const settled = Promise.allSettled(calls);

@@ -17,7 +17,8 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { admin, BackupsRig } from '../../../lib/manager/backups-rig.ts';
 
-const [first, second] = ['20260101-080000', '20260101-090000'];
+const first = '20260101-080000';
+const second = '20260101-090000';
 
 /** The service `db` on n2, with two snapshots. `kept` has the ids of each node's replaced contents. */
 async function setUp({ kept = { n2: [first, second] }, sizes = [100, 100] } = {}) {

@@ -635,7 +635,8 @@ describe('the entry of a failed join', () => {
   }
 
   function decide(afterMs: number, waitedMs = 0): string[] {
-    const [{ fixture, view }, decider] = [proposer, new FailedJoinDecider()];
+    const { fixture, view } = proposer;
+    const decider = new FailedJoinDecider();
     const setsAt = (nowMs) =>
       [...decider.allKeys(view)]
         .flat()

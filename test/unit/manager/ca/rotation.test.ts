@@ -63,7 +63,8 @@ describe('a join token', () => {
 
 describe('a root rotation', () => {
   test('completes when every node has followed, and replaces key and tokens', async () => {
-    const [before, { trustRootPem }] = [rig.keys, rig.lifecycle];
+    const before = rig.keys;
+    const { trustRootPem } = rig.lifecycle;
     await rig.rotate();
     const { nextRootPem } = rig.lifecycle;
     expect(rig.lifecycle).toMatchObject({ trustRootPem, rootRotationInProgress: true });
@@ -158,7 +159,8 @@ describe('after a rotation', () => {
   test('a node accepts no earlier root, no foreign one, and no node certificate as a link', async () => {
     const old = rig.lifecycle.trustRootPem;
     await rig.rotateWith(manager, worker);
-    const [{ trustRootPem }, { crossSignedDer }] = [rig.lifecycle, rig.keys];
+    const { trustRootPem } = rig.lifecycle;
+    const { crossSignedDer } = rig.keys;
     const offers = (trusted: string, rootsPem: string, links = crossSignedDer): boolean =>
       succeedsRoots(trusted, newTrust({ rootsPem, crossSignedDer: links }));
     const { rootPem: foreign } = await TestAuthority.found();

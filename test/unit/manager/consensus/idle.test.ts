@@ -19,7 +19,8 @@ async function rested(seed: number) {
 
 it('sends two heartbeats a second', async () => {
   const { group, first, newChanges } = await rested(1);
-  const [sent, reports] = [group.sent, group.probe(first).all('progress').length];
+  const { sent } = group;
+  const reports = group.probe(first).all('progress').length;
   await group.clock.advance(20_000);
   expect((group.sent - sent) / 4 / 20).toBeCloseTo(2, 1);
   expect(newChanges()).toBe(0);

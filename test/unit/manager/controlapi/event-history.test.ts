@@ -43,7 +43,8 @@ describe('the memory of events', () => {
   test('ends for a reader that is too slow, and for nobody else', async () => {
     const memory = new EventHistory();
     const signal = new AbortController().signal;
-    const [slow, fast] = [memory.read(signal), memory.read(signal)];
+    const slow = memory.read(signal);
+    const fast = memory.read(signal);
     await slow.next();
     await fast.next();
     for (let count = 0; count <= limits.watchQueueEvents; count += 1) {

@@ -7,7 +7,9 @@ import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 
 test('a manager whose store stands still names its disk before the request expires', async () => {
-  const [rig, clock, kinds] = [new DeciderRig(), new VirtualClock(), []];
+  const rig = new DeciderRig();
+  const clock = new VirtualClock();
+  const kinds = [];
   rig.node('n1');
   const control = new ProblemControl({
     ca: { clock },

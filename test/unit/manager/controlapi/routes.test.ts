@@ -175,7 +175,8 @@ describe('the ports of routes', () => {
 
   test('go to the first of a concurrent route and publisher', async () => {
     const web = spec('web', published(80));
-    const [one, two] = [start(), start()];
+    const one = start();
+    const two = start();
     await expect(
       one.race(
         () => one.create(shop),

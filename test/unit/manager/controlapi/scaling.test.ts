@@ -170,11 +170,9 @@ describe('the count', () => {
     const rig = new HomesRig();
     rig.create('web', options(byCpu));
     scaleTo(rig, rig.serviceNamed('web'), 6);
-    const [cut, installer, store] = [
-      captureSnapshot(rig.fixture.store),
-      new SnapshotInstaller(),
-      new Store(),
-    ];
+    const cut = captureSnapshot(rig.fixture.store);
+    const installer = new SnapshotInstaller();
+    const store = new Store();
     while (!cut.isDone) installer.feed(cut.encodeSlice(100));
     while (installer.step(100));
     store.replace(installer.finish());

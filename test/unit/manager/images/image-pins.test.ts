@@ -42,7 +42,9 @@ async function startPinner(answer = unary) {
     const value = newTaskStatus({ state, containerId: id });
     rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
   }
-  const [clock, stop, { proposer }] = [new VirtualClock(), new AbortController(), rig];
+  const clock = new VirtualClock();
+  const stop = new AbortController();
+  const { proposer } = rig;
   const parts = { proposer, newSetId: proposer.newSetId, clock, subscribe: () => () => undefined };
   const running = new ImagePinner({ ...parts, channelTo: () => ({ unary: answer }) }, 0).run(
     stop.signal,

@@ -56,7 +56,8 @@ describe('pushed images', () => {
     const { rig, add } = cluster();
     const local = { imageId: '', sizeBytes: 1, platform: undefined };
     const dropped = [];
-    let [nowMs, calls] = [0, 0];
+    let nowMs = 0;
+    let calls = 0;
     const breakEveryOther = () => {
       if (calls++ % 2 === 0) throw new ShoalError('engineUnavailable', 'the connection broke');
     };
@@ -241,7 +242,10 @@ describe('pushed images', () => {
     await rig.create(running('app'));
     await report('n1', false);
     add('new');
-    const [clock, stop, store, assigned] = [new VirtualClock(), new AbortController(), {}, []];
+    const clock = new VirtualClock();
+    const stop = new AbortController();
+    const store = {};
+    const assigned = [];
     const unary = async (_, { archives = [] }) => {
       assigned.push(...archives);
       return { held: [], archived: [], failed: [] };
@@ -302,7 +306,8 @@ describe('registry logins', () => {
     const { rig } = cluster();
     await rig.api.logins.put(context, login);
     const serviceId = await rig.create(running(image, auth));
-    const [desired, placement] = [newTaskDesired({ state }), newTaskPlacement({ nodeId: 'n1' })];
+    const desired = newTaskDesired({ state });
+    const placement = newTaskPlacement({ nodeId: 'n1' });
     rig.proposer.fixture.task('t', { serviceId, desired, placement });
     const password = () => {
       const { view } = rig.proposer;

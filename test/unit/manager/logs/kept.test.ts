@@ -17,7 +17,8 @@ test.each([false, true])(
     await using rig = new LogRig();
     const kept = [];
     for (let index = 0; index < maxLogReads + 20; index++) {
-      const [taskId, nodeId] = [`t${index}`, index % 2 ? 'one' : 'two'];
+      const taskId = `t${index}`;
+      const nodeId = index % 2 ? 'one' : 'two';
       await rig.container(taskId, nodeId);
       rig.at(nodeId).engine.write(containerOf(taskId), 'said');
       rig.at(nodeId).engine.exitContainer(containerOf(taskId), 0);

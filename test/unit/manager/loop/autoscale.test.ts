@@ -148,7 +148,8 @@ describe('a tenfold burst', () => {
       await bench.load(2, 160);
       expect(bench.rig.tasks('web').filter(isLive)).toHaveLength(16);
       await bench.load(30, 160);
-      const [endedAt, known] = [bench.seconds, bench.history.length];
+      const endedAt = bench.seconds;
+      const known = bench.history.length;
       await bench.load(200, 16);
       expect(bench.counts.slice(known)).toEqual([8, 4, 2]);
       const times = [endedAt, ...bench.history.slice(known).map(({ at }) => at)];

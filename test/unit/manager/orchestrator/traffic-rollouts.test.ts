@@ -556,7 +556,8 @@ describe('a canary', () => {
     const rig = await Rig.start(2, canary('50%:manual'));
     await rig.roll('web:v2-e0');
     const { route } = rig;
-    const [[old], [fresh]] = [route.backends, route.split.fresh];
+    const [old] = route.backends;
+    const [fresh] = route.split.fresh;
     expect(rig.pick(route, { ticket: 0 })).toBe(fresh);
     expect(rig.pick(route, { cookie: fresh.cookie })).toBe(fresh);
     expect(rig.pick(route, { cookie: old.cookie })).toBe(old);

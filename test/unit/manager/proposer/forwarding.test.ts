@@ -296,7 +296,8 @@ describe('a set of a manager that follows', () => {
     const { rig, leader } = followers();
     await using _rig = rig;
     rig.consensus.answersBarriers = false;
-    const [decided, lost] = [rig.submit(), rig.submit()];
+    const decided = rig.submit();
+    const lost = rig.submit();
     await rig.clock.settle();
     const [call] = leader.take();
     call?.fail();

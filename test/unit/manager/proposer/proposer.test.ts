@@ -142,7 +142,8 @@ describe('proposing', () => {
 
   it('a new leader repeats nothing before it knows what was decided before', async () => {
     await using rig = new ProposerRig();
-    const [decided, lost] = [rig.submit(), rig.submit({ ops: largeOps })];
+    const decided = rig.submit();
+    const lost = rig.submit({ ops: largeOps });
     await rig.clock.settle();
     const [proposal] = rig.consensus.takeProposals();
     const { sets } = decodeBatch(proposal?.data ?? new Uint8Array());

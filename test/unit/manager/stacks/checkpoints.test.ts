@@ -187,7 +187,8 @@ test('attempts to repair a failed release by one-offs leave its checkpoint', asy
 });
 
 test("a one-off's checkpoint stores no file tree that was only announced", async () => {
-  const [rig, hash] = [await deployed(), 'a'.repeat(64)];
+  const rig = await deployed();
+  const hash = 'a'.repeat(64);
   const options = { OneOff: {}, PendingTrees: [hash] };
   const project = readProject(new JsonFields(requestOf({ web: {} }, { volumes, options })), String);
   project.services[0].spec.labels.set('shoal.files', `ro:${hash}:/code`);

@@ -345,10 +345,8 @@ const visit = (rig) => {
   const served = proxyRoutes([set], newRouteSettings()).routes.filter((one) => !one.maintenance);
   return [...served.flatMap(({ hosts }) => hosts), ...set.ports.map((one) => one.publishedPort)];
 };
-const [guardedOnly, everything] = [
-  ['admin.staging.example'],
-  ['staging.example', 'admin.staging.example', 8081],
-];
+const guardedOnly = ['admin.staging.example'];
+const everything = ['staging.example', 'admin.staging.example', 8081];
 
 it('serves only the guarded routes of a copy, until visitors are allowed', async () => {
   const rig = await production(site('shop', '8080'));

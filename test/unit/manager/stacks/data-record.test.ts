@@ -159,7 +159,8 @@ describe('a new image', () => {
     async (source, image, isDown) => {
       using rig = await Rig.running({ db: db(source) });
       if (isDown) await rig.down();
-      const [next, running] = [{ db: db(source, image) }, rig.running()];
+      const next = { db: db(source, image) };
+      const running = rig.running();
       const [, id] = /--accept (\S+)$/.exec((await rig.release(next)).Failure.Cause);
       expect([rig.started, rig.running()]).toEqual([[], running]);
       expect(await rig.questions(next)).toEqual([`${id} explicit`]);

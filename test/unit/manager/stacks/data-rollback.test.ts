@@ -41,10 +41,8 @@ test.for([false, true])(
       State: 'succeeded',
       DataBefore: 2,
     });
-    const [stage, swap] = [
-      { kind: 'stage', checkpointId: 'c2', running: second },
-      { running: [], started: [] },
-    ];
+    const stage = { kind: 'stage', checkpointId: 'c2', running: second };
+    const swap = { running: [], started: [] };
     expect(rig.jobs.slice(0, 2)).toMatchObject([stage, stage]);
     expect(rig.jobs.filter(({ kind }) => kind === 'swap')).toMatchObject([swap, swap]);
     expect([rig.started.map(String).toSorted(), rig.running()]).toEqual([first, first]);

@@ -26,7 +26,9 @@ function remedyOf({ view, fixture }) {
 
 test('reports do not count a task without its engine, which keeps its traffic', async () => {
   const rig = await withoutEngine();
-  const [view, web, nowMs] = [rig.view, rig.named('web'), rig.fixture.wallMs];
+  const { view } = rig;
+  const web = rig.named('web');
+  const nowMs = rig.fixture.wallMs;
   expect(serviceCondition(view, web, nowMs)).toMatchObject({ Cause: 'node-down', Working: 0 });
   expect(explainService(view, web, nowMs)).toMatchObject({
     Summary: 'shop_web is blocked: 0 of 1 task running',

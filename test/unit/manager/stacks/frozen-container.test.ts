@@ -4,7 +4,8 @@ import { frozenFindings } from '../../../../manager/reports/problems/frozen-cont
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 test('a frozen container is a problem, and no deploy succeeds until it runs again', async () => {
-  const [rig, services] = [new ReleasesRig(), { db: {} }];
+  const rig = new ReleasesRig();
+  const services = { db: {} };
   await rig.deploy(services);
   const [{ nodeId, containerId }] = rig.tasks(rig.named('db').id);
   rig.nodeDescription(nodeId, { frozenContainers: [containerId] });

@@ -367,7 +367,8 @@ describe('services that ran apart', () => {
   it('keep their data where it is until the user moves it', async () => {
     const services = { traefik: storing('a', traefik), b: project.b };
     const { rig } = await deployed(services, { edit: asOlderCli });
-    const [before, home] = [rig.ids(), rig.where('traefik')];
+    const before = rig.ids();
+    const home = rig.where('traefik');
     const remedy = `run "shoal volume move shop_b ${home}"`;
     expect(textOf((await rig.up(services)).Warnings)).toContain(remedy);
     expect([rig.ids(), rig.problems()]).toEqual([before, [expect.stringContaining(remedy)]]);

@@ -170,7 +170,8 @@ test('a rollback and its undo each start a removed stack', async () => {
 });
 
 async function removedWithImage() {
-  const [rig, tag] = [await deployed(), canonicalTag('web:own')];
+  const rig = await deployed();
+  const tag = canonicalTag('web:own');
   const imageId = `sha256:${'a'.repeat(64)}`;
   const platform = newPlatform({ os: 'linux', architecture: 'x86_64' });
   const version = newImageVersion({

@@ -127,7 +127,9 @@ describe('a plan', () => {
     const rig = new ReleasesRig();
     const errors = async (...project) =>
       (await rig.plan(...project)).Errors.map(({ Service }) => Service);
-    const [a, b, c] = [reserving(700), reserving(700), reserving(700)];
+    const a = reserving(700);
+    const b = reserving(700);
+    const c = reserving(700);
     expect(await errors({ a, b, c })).toEqual(['c']);
     const volumes = { data: { name: 'shop_data' } };
     expect(

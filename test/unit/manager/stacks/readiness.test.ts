@@ -341,7 +341,8 @@ test.each([
       addresses.some(({ address }) => address.startsWith(`${host}/`)),
     ).taskId;
   startAgent(async (host) => listeners(idAt(host)).length > 0, listeners);
-  const [prepare, joined] = [executor.prepare.bind(executor), new Map()];
+  const prepare = executor.prepare.bind(executor);
+  const joined = new Map();
   executor.prepare = (one, ...rest) => {
     joined.set(
       one.taskId,

@@ -120,7 +120,8 @@ describe.each([false, true])('a release (a new leader at every step: %s)', (lose
         .services()
         .map(({ current }) => current.spec)
         .toSorted((a, b) => a.name.localeCompare(b.name));
-    const [before, running] = [specs(), rig.running()];
+    const before = specs();
+    const running = rig.running();
     const next = shop({
       web: 'crash',
       db: { image: 'db:2', healthcheck },
@@ -186,7 +187,8 @@ describe('the verdict', () => {
   it('writes nothing and asks no registry for an unchanged project', async () => {
     const rig = new ReleasesRig();
     await rig.deploy(shop({ once: { image: 'once:exit' } }), secrets('one'));
-    const [{ revision }, lookups] = [rig.view, rig.lookups.length];
+    const { revision } = rig.view;
+    const lookups = rig.lookups.length;
     rig.registryGeneration += 1;
     const { Plan, Release } = await rig.start(
       shop({ once: { image: 'once:exit' } }),
@@ -594,7 +596,8 @@ describe('history and removal', () => {
       op: { kind: 'delete', value: { table, key } },
     }));
     rig.fixture.change({ ops });
-    const [{ id }, { home }] = [rig.named('db'), rig.view.row(Table.volumes, 'shop_data')];
+    const { id } = rig.named('db');
+    const { home } = rig.view.row(Table.volumes, 'shop_data');
     const { Number, State, Plan } = await rig.deploy(
       { db: { ...data.service, image: 'db:crash' } },
       { volumes: data.volumes },

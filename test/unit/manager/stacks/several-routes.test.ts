@@ -89,7 +89,8 @@ test('each route has its own port, certificate and guards', async () => {
 });
 
 test('another order restarts nothing, and keeps each host on its port', async () => {
-  const [rig, other] = [new Rig(), { ...ui, name: undefined, allow }];
+  const rig = new Rig();
+  const other = { ...ui, name: undefined, allow };
   await rig.deploy(site([api, other]));
   expect((await rig.plan(site([other, api]))).Warnings).toEqual([]);
   await rig.deploy(site([other, api]));
@@ -136,14 +137,17 @@ test.each([
   ['start-first', false],
   ['stop-first', true],
 ])('the plan of a %s update says that it cuts slow requests: %s', async (order, cuts) => {
-  const [rig, route, deploy] = [new Rig(), { ...api, timeout: '5m' }, { update_config: { order } }];
+  const rig = new Rig();
+  const route = { ...api, timeout: '5m' };
+  const deploy = { update_config: { order } };
   await rig.deploy(site(route, { deploy }));
   const { Warnings } = await rig.plan(site(route, { deploy, image: 'web:2' }));
   expect(Warnings.some(({ Message }) => Message.includes('stop_grace_period'))).toBe(cuts);
 });
 
 test('a canary is one on every route', async () => {
-  const [rig, labels] = [new Rig(), { 'shoal.update.canary': '10%:manual' }];
+  const rig = new Rig();
+  const labels = { 'shoal.update.canary': '10%:manual' };
   await rig.deploy(site([api, ui], { labels }));
   await rig.start(site([api, ui], { labels, image: 'web:2' }));
   rig.run(5000);
@@ -215,7 +219,8 @@ test.each([
 });
 
 test('a route that failed before shows in the status, and fails no release', async () => {
-  const [rig, deploy] = [new Rig(), { update_config: { order: 'stop-first' } }];
+  const rig = new Rig();
+  const deploy = { update_config: { order: 'stop-first' } };
   await rig.deploy(site([api, ui], { image: 'web:bad', deploy }));
   rig.visit(30);
   const failingRoutes = rig.failing.list(rig.view, rig.nowMs, 0);

@@ -122,10 +122,8 @@ describe('a known database', () => {
 
   it('keeps the replicas of 0.3.0 as a problem, until the project allows them', async () => {
     const rig = new ReleasesRig();
-    const [two, allowed] = [
-      { ...db, scale: 2 },
-      { ...db, scale: 2, ...policy('shared') },
-    ];
+    const two = { ...db, scale: 2 };
+    const allowed = { ...db, scale: 2, ...policy('shared') };
     await rig.deploy({ db: allowed }, project);
     forgetChoice(rig, 'db');
     expect(problems(rig)).toMatch(/^several replicas .* can destroy its PostgreSQL data$/);

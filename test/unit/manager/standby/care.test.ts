@@ -25,7 +25,8 @@ function led() {
   const rig = new PairsRig();
   rig.create('db');
   rig.pair();
-  const [clock, stop] = [new VirtualClock(), new AbortController()];
+  const clock = new VirtualClock();
+  const stop = new AbortController();
   const { signal } = stop;
   const proposer = new StoreProposer(rig.fixture);
   const fetched = [];

@@ -85,7 +85,9 @@ test('a stored report is bounded', () => {
 });
 
 function served() {
-  const [rig, clock, stop] = [paired(), new VirtualClock(), new AbortController()];
+  const rig = paired();
+  const clock = new VirtualClock();
+  const stop = new AbortController();
   onTestFinished(() => stop.abort());
   const proposer = new StoreProposer(rig.fixture);
   const { subscribe, newSetId } = proposer;
@@ -101,7 +103,8 @@ function served() {
 
 test('a node sees and changes only its own pairs', async () => {
   const { rig, clock, server, callOf, watch } = served();
-  const [own, other] = [watch('n1'), watch('n3')];
+  const own = watch('n1');
+  const other = watch('n3');
   const request = { change: PairChange.pairPromote, pairs: [rig.epochOf('n2')] };
   expect((await server.changePairs(request, callOf('n3'))).refusal).toContain('another role');
   expect(await server.changePairs(request, callOf('n2'))).toMatchObject({

@@ -33,7 +33,8 @@ function setUp(fields = { check: undefined }) {
   for (const id of ['n1', 'n2', 'n3']) rig.nodeRole(id, NodeRole.manager);
   rig.create('db');
   rig.pair(fields);
-  const [clock, stop] = [new VirtualClock(), new AbortController()];
+  const clock = new VirtualClock();
+  const stop = new AbortController();
   const proposer = new StoreProposer(rig.fixture);
   const disks = { a: () => 1, b: () => 1, readBytes: 0 };
   const unary = async (_, { copyId, offsetBytes, chunkBytes, chunks }) => {

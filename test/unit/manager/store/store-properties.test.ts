@@ -194,7 +194,8 @@ describe('any sequence of sets', () => {
       fc.property(anyEntries, anyEntries, (entries, later) => {
         const fixture = filled(entries);
         const applied = { ...fixture.store.applied };
-        const [hash, before] = [stateHash(fixture.store), structuredClone(dump(fixture.view))];
+        const hash = stateHash(fixture.store);
+        const before = structuredClone(dump(fixture.view));
         const other = restoredDuring(fixture, later);
         expect(other.applied).toEqual(applied);
         expect(stateHash(other)).toBe(hash);

@@ -23,7 +23,9 @@ import { newApiTokenSpec } from '../../../../proto/gen/specs.ts';
 import { StoreFixture } from '../../../lib/manager/store-fixture.ts';
 
 const { Table } = objects;
-const [hourMs, dayMs, yearMs] = [3_600_000, 86_400_000, 365 * 86_400_000];
+const hourMs = 3_600_000;
+const dayMs = 86_400_000;
+const yearMs = 365 * 86_400_000;
 const startMs = Date.UTC(2026, 5, 1);
 
 class Rig extends StoreFixture {
@@ -157,7 +159,8 @@ test.each([yearMs, 0])(
     rig.wallMs += pushedMs + 1000;
     const volume = rig.volume(startMs + yearMs);
     rig.step(-pushedMs, { isInherited: true });
-    const [{ backups }, nowMs] = [volume(), rig.wallMs];
+    const { backups } = volume();
+    const nowMs = rig.wallMs;
     const wanted = { schedule: backups.schedule, isUrgent: false, isOptedOut: false };
     expect(rescheduled(backups, wanted, { calendar, nowMs }).dueAtMs).toBe(startMs + 3 * hourMs);
     expect(nextCheckMs(backups, undefined)).toBeLessThanOrEqual(nowMs + dayMs);
@@ -190,7 +193,8 @@ test('sets that were in flight during a step are converted, and repeat no step',
 });
 
 test('a step keeps the events that wait for NATS, and a snapshot drops them', () => {
-  const [rig, backlog] = [new Rig(), new Backlog()];
+  const rig = new Rig();
+  const backlog = new Backlog();
   const parts = { store: rig.store, describe: clusterEvents };
   using _recorder = new EventRecorder(parts, backlog, () => undefined);
   rig.service('web');

@@ -89,7 +89,8 @@ test('many short-lived tokens leave by age', () => {
 });
 
 test('a manager that loads a snapshot keeps the same lines as one that does not', () => {
-  const [steady, restarted] = [storeAt(6), storeAt(6)];
+  const steady = storeAt(6);
+  const restarted = storeAt(6);
   const write = (count) => {
     for (let n = 0; n < count; n += 1)
       for (const fixture of [steady, restarted])

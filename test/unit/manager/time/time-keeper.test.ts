@@ -21,7 +21,8 @@ test.each([
   const value = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level: 5 }) });
   fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
   const host = new VirtualClock({ wallStartMs: fixture.wallMs });
-  const [steps, stop] = [[], new AbortController()];
+  const steps = [];
+  const stop = new AbortController();
   const parts = {
     clock: new ClusterClock(host, fixture.view),
     proposer: {

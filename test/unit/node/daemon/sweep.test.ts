@@ -56,7 +56,8 @@ test('an engine that restarts meanwhile fails the sweep, and the next one takes 
 test('a container that was replaced and kept stays, and is named', async () => {
   const clock = new VirtualClock();
   const engine = new FakeEngine({ clock, random: seededRandom(1), images: [fakeWebImage()] });
-  const [name, Labels] = ['web.1.a.kept-0123456789ab', { 'com.docker.swarm.node.id': 'n1' }];
+  const name = 'web.1.a.kept-0123456789ab';
+  const Labels = { 'com.docker.swarm.node.id': 'n1' };
   await drive(clock, engine.createContainer(name, { Image: webImage, Labels }, signal));
   const parts = { engine, commands: new FakeKernel(), log: new KeptLog() };
   expect((await drive(clock, sweepNode(parts, 'n1', signal))).join()).toContain(
@@ -66,7 +67,8 @@ test('a container that was replaced and kept stays, and is named', async () => {
 });
 
 test('a refused machine gives each container its own grace period', async () => {
-  const [disk, log] = [new MemoryDisk({ random: seededRandom(1) }), new KeptLog()];
+  const disk = new MemoryDisk({ random: seededRandom(1) });
+  const log = new KeptLog();
   const spec = newTaskSpec({ container: newContainerSpec({ stopGracePeriodNs: 300e9 }) });
   const journal = await Journal.open(disk, '/worker/journal', log);
   const value = newAssignment({ taskId: 'db', spec });

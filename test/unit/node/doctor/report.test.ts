@@ -56,7 +56,8 @@ interface Damage {
 }
 
 function trafficOf(n: number, size: number, { stages, network = '', lookupError = '' }: Damage) {
-  const [next, previous] = [(n % size) + 1, ((n + size - 2) % size) + 1];
+  const next = (n % size) + 1;
+  const previous = ((n + size - 2) % size) + 1;
   const { traceDelivered: delivered, traceTunnelled: tunnelled } = TraceStage;
   const own = { out: tunnelled, in: delivered, dns: delivered, ...stages?.[n] };
   const isSent = (stages?.[previous]?.out ?? tunnelled) === tunnelled;

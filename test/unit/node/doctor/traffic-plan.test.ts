@@ -61,7 +61,8 @@ test('a container probes its gateway and the next two nodes on its network, and 
 
 test('the probes stay few with 100 nodes on 50 networks, and runs cover different networks', () => {
   const everywhere = Array.from({ length: 50 }, () => [...ring.keys()]);
-  const [first, second] = [planOf(everywhere, 0), planOf(everywhere, 20)];
+  const first = planOf(everywhere, 0);
+  const second = planOf(everywhere, 20);
   expect(first.senders.flatMap(({ probes }) => probes)).toHaveLength(3 * testedNetworksMax);
   expect(first.isPartial).toBe(true);
   expect(second.senders[0]?.networkId).toBe('net21');

@@ -146,7 +146,8 @@ async function answersOf(rig, caller, requests) {
 
 /** The third of the other stacks has problems. */
 async function twoClusters(otherStacks) {
-  const [alone, shared] = [new StacksRig(), new StacksRig()];
+  const alone = new StacksRig();
+  const shared = new StacksRig();
   await alone.plant('shop');
   const own = await shared.plant('shop');
   const others = [];

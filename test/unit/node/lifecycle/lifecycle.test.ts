@@ -45,7 +45,8 @@ function nameOf(state: LifecycleState): string {
 
 /** Applies an event to a node state, and returns `next state, action` or the refusal. */
 function stepped(state: string, event: string): string {
-  const [from, what] = [states[state], events[event]];
+  const from = states[state];
+  const what = events[event];
   if (from === undefined || what === undefined) throw new Error(`no ${state} or ${event}`);
   const step = stepLifecycle(from, what);
   return step.kind === 'refused' ? `refused ${step.code}` : `${nameOf(step.state)}, ${step.action}`;

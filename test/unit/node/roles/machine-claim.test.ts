@@ -40,7 +40,8 @@ test('a machine that joins again after a reboot has its id again, and its clone 
 });
 
 test('devices that a copy has too do not count', () => {
-  const [own, shared] = [[{ mac: '52:54:00:00:00:01' }], [{ mac: '02:42:00:00:00:01' }]];
+  const own = [{ mac: '52:54:00:00:00:01' }];
+  const shared = [{ mac: '02:42:00:00:00:01' }];
   const interfaces = {
     lo: [{ mac: '00:00:00:00:00:00', address: '127.0.0.1' }],
     docker0: shared,
@@ -53,7 +54,8 @@ test('devices that a copy has too do not count', () => {
 
 /** Runs the claim of a machine for `forMs`, while the only manager fails every call with `error`. */
 async function claim(role, state, error, forMs = 60_000) {
-  const [clock, stop] = [new VirtualClock(), new AbortController()];
+  const clock = new VirtualClock();
+  const stop = new AbortController();
   const seen = { hasStarted: false, reasons: [], standDowns: [] };
   const identity = {
     current: {

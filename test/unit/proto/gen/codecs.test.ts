@@ -308,7 +308,8 @@ describe('malformed bytes', () => {
 
 describe('what is empty', () => {
   test('is shared by all messages, and nobody can add to it', () => {
-    const [one, other] = [newContainerSpec(), decodeContainerSpec(new Uint8Array())];
+    const one = newContainerSpec();
+    const other = decodeContainerSpec(new Uint8Array());
     expect(one.args).toBe(other.args);
     expect(one.labels).toBe(other.labels);
     expect(() => (one.args as string[]).push('a')).toThrow(TypeError);

@@ -21,7 +21,8 @@ let reports: TaskStatus[];
 
 beforeEach(() => {
   [clock, executor, group, reports] = [new VirtualClock(), new FakeExecutor(), new TaskGroup(), []];
-  const [log, connections] = [new KeptLog(), new OpenConnections()];
+  const log = new KeptLog();
+  const connections = new OpenConnections();
   tasks = new TaskSet({
     executor,
     secrets: new TaskSecrets(new MemoryFiles(), log, { node: { nodeId: 'n1', hostname: 'host' } }),

@@ -61,8 +61,11 @@ function attachmentOf(id: string, address: string): EndpointSet {
 }
 
 describe("the name of a stack's own service", () => {
-  const [caller, ownTask, ownVip] = ['127.50.0.7', '127.51.0.1', '127.51.0.200'];
-  const [otherTask, otherVip] = ['127.50.0.2', '127.50.0.201'];
+  const caller = '127.50.0.7';
+  const ownTask = '127.51.0.1';
+  const ownVip = '127.51.0.200';
+  const otherTask = '127.50.0.2';
+  const otherVip = '127.50.0.201';
   const app = { ...localServiceOf('shop_app', [caller, '127.51.0.7']), stack: 'shop' };
   const redisOf = (stack, address, vips, { name = 'redis', ...member } = {}) => {
     const members = [memberOf(`${stack}.1`, [address], member)];

@@ -12,7 +12,8 @@ const full = { holds: async () => true, missing: async () => ({ bytes: 1, inodes
 
 /** A disk of 10 GB. Each record has 1 GB, and is given by its age in seconds. */
 function node(records, names = []) {
-  const [clock, paths] = [new VirtualClock(), new Set()];
+  const clock = new VirtualClock();
+  const paths = new Set();
   const engine = { records, names };
   const createdMs = clock.wallMs();
   const store = {

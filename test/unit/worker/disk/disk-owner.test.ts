@@ -12,7 +12,8 @@ const { signal } = new AbortController();
 
 /** `used` includes 3 of each kind of garbage. `/other` is a second disk, half full. */
 function nodeWith(used, { threshold = '85', unit = 'bytes' } = {}) {
-  const [clock, log] = [new VirtualClock(), new KeptLog()];
+  const clock = new VirtualClock();
+  const log = new KeptLog();
   const node = { used, clock, log, freed: [], measured: 0 };
   const size = { bytes: 100, inodes: 100 };
   const read = async (path) =>
@@ -192,10 +193,8 @@ test('the watch makes room for what is about to be written, but spares the check
 
 test('a checkpoint goes only after its record, and the others report the disk only then', async () => {
   const node = nodeWith(100);
-  let [held, ids] = [
-    ['failed', 'claimed', 'old'],
-    ['elsewhere', 'claimed', 'old'],
-  ];
+  let held = ['failed', 'claimed', 'old'];
+  let ids = ['elsewhere', 'claimed', 'old'];
   const shadows = {
     kept: async () => held.map((id) => ({ id, name: 'data', path: '/' })),
     removeKept: async (copy) => void (held = held.filter((id) => id !== copy.id)),

@@ -99,7 +99,7 @@ test('a long log is whole, and a damaged file costs only its own lines', async (
 });
 
 test('a copy that a crash interrupts at any point is repeated without duplicates', async () => {
-  for (let [step, isDone] = [1, false]; !isDone; step++) {
+  for (let step = 1, isDone = false; !isDone; step++) {
     const node = nodeOn();
     node.disk.stopAt(step);
     isDone = await Promise.race([
@@ -226,7 +226,8 @@ test.each([
   ['awaited', ['a', 'c', 'b']],
 ])('a caller that is %s takes over a copy that waits', async (urgency, expected) => {
   const node = nodeOn();
-  const [slow, done] = [Promise.withResolvers(), []];
+  const slow = Promise.withResolvers();
+  const done = [];
   async function* stuck() {
     yield await slow.promise;
   }

@@ -226,7 +226,8 @@ test('the stages move only the forwarding entries, and leave nothing behind', as
   const { kernel, startDaemon } = makeHost();
   const { networks, ensure, apply } = await startDaemon();
   await ensure(front);
-  const [device, traces] = [kernel.devices.find('shvx'), kernel.traces()];
+  const device = kernel.devices.find('shvx');
+  const traces = kernel.traces();
   const clear = { to: ['10.99.0.2', '10.99.0.3'], from: '10.99.0.1', mss: [], backends: 3 };
   const encrypted = {
     to: throughWireGuard,

@@ -5,7 +5,8 @@ import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 test('a node reports an image before the managers have named its pairs', async () => {
-  const [clock, life] = [new VirtualClock(), new AbortController()];
+  const clock = new VirtualClock();
+  const life = new AbortController();
   const copy = { name: 'data', copyId: 'pa' };
   const node = new NodeStandbys({
     clock,

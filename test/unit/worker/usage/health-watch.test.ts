@@ -6,7 +6,8 @@ import { HealthWatch } from '../../../../worker/usage/health-watch.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 function watched(latencies = {}) {
-  const [clock, stop] = [new VirtualClock(), new AbortController()];
+  const clock = new VirtualClock();
+  const stop = new AbortController();
   const node = { clock, diskMs: 1, engineMs: 1, lagMs: 0, writes: 0, verdicts: [], ...latencies };
   const sleep = (ms, signal = stop.signal) => clock.sleep(ms + node.lagMs, signal);
   const ping = async () => {

@@ -10,7 +10,8 @@ import { SeriesTable } from '../../../../worker/usage/series-table.ts';
 import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 import { HistoryRig } from '../../../lib/worker/history-rig.ts';
 
-const [minuteMs, hourMs] = [60_000, 3_600_000];
+const minuteMs = 60_000;
+const hourMs = 3_600_000;
 
 test('sums the tasks of a service, and counts its requests', async () => {
   await using rig = await HistoryRig.start();
@@ -160,7 +161,8 @@ test('a slow read of the file loses nothing, and does not hold up a shutdown', a
   rig.runTask('t1', 'web');
   await rig.clock.advance(20_000);
   rig.tasks.clear();
-  const [read, disk] = [rig.disk.readFile.bind(rig.disk), Promise.withResolvers<void>()];
+  const read = rig.disk.readFile.bind(rig.disk);
+  const disk = Promise.withResolvers<void>();
   rig.disk.readFile = (path) => disk.promise.then(() => read(path));
   await rig.restart(0);
   await rig.clock.advance(minuteMs);

@@ -100,10 +100,8 @@ test.each([
 });
 
 test('two misses end the attempts with that limit for a day, but not those of a small volume', async () => {
-  const [large, small] = [
-    nodeWith({ changedBytes: 1e9, pauseMs: 3000 }),
-    nodeWith({ pauseMs: 3000 }),
-  ];
+  const large = nodeWith({ changedBytes: 1e9, pauseMs: 3000 });
+  const small = nodeWith({ pauseMs: 3000 });
   for (const node of [large, small]) for (const _ of [1, 2, 3]) await node.take();
   expect([large.seen.pauses, small.seen.pauses]).toEqual([2, 3]);
   expect([await large.obstacle(), await large.obstacle(risky)]).toEqual([

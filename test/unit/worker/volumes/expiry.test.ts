@@ -45,7 +45,8 @@ describe('a retention by period', () => {
   });
 
   test('keeps every snapshot of the last 48 hours, which a plain number does not', () => {
-    const [days, number] = [new Series('1d'), new Series('3')];
+    const days = new Series('1d');
+    const number = new Series('3');
     expect(days.take(100, hourMs).slice(-49)).toEqual(days.kept);
     expect(number.take(100, hourMs).slice(-3)).toEqual(number.kept);
   });

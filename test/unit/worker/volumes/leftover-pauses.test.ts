@@ -10,9 +10,13 @@ const nothing = async () => undefined;
 
 /** A node whose engine fails each unpause. */
 function nodeWith(cgroup) {
-  const [clock, stop, State] = [new VirtualClock(), new AbortController(), { Status: 'running' }];
+  const clock = new VirtualClock();
+  const stop = new AbortController();
+  const State = { Status: 'running' };
   onTestFinished(() => stop.abort());
-  const [watchdogs, reports, report] = [[], [], { ids: [] }];
+  const watchdogs = [];
+  const reports = [];
+  const report = { ids: [] };
   let state = 'frozen';
   const freezer = { state: () => state, set: () => cgroup === 'writable' && (state = 'thawed') };
   const request = async ({ path }) => {

@@ -12,7 +12,10 @@ const { signal } = new AbortController();
 const gib = 2 ** 30;
 
 function setUp(verify = async () => undefined) {
-  const [clock, stored, takes, dropped] = [new VirtualClock(), new Map(), [], []];
+  const clock = new VirtualClock();
+  const stored = new Map();
+  const takes = [];
+  const dropped = [];
   const take = async (ids) => {
     takes.push(ids);
     return ids.map((id) => ({

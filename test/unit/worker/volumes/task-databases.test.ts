@@ -79,7 +79,8 @@ it("keeps a stopped container's databases known if its layer is too large to sea
 });
 
 it('keeps an orphan, with a warning, until the engine has handed over its log', async () => {
-  const [clock, executor] = [new VirtualClock(), new FakeExecutor()];
+  const clock = new VirtualClock();
+  const executor = new FakeExecutor();
   const checkpoint = vi
     .fn<() => Promise<void>>()
     .mockRejectedValueOnce(new ShoalError('engineRefused', 'cannot mount'));

@@ -49,7 +49,8 @@ export class TlsClients {
         return;
       }
       if (bytes.length > header.length) socket.unshift(bytes.subarray(header.length));
-      const [ends, entry] = [endsOf(socket), { address: header.address ?? balancer }];
+      const ends = endsOf(socket);
+      const entry = { address: header.address ?? balancer };
       this.#announced.set(ends, entry);
       socket.on('close', () => {
         if (this.#announced.get(ends) === entry) this.#announced.delete(ends);

@@ -34,7 +34,8 @@ export class ZlibCompressors implements Compressors {
     let queued = 0;
     let pending: ((output: readonly Uint8Array[] | undefined) => void) | undefined;
     const settle = (error?: Error | null): void => {
-      const [done, result] = [pending, output];
+      const done = pending;
+      const result = output;
       this.#queuedBytes -= queued;
       [pending, output, queued] = [undefined, [], 0];
       done?.(error ? undefined : result);
@@ -71,7 +72,8 @@ export class ZlibCompressors implements Compressors {
   #isBusy(): boolean {
     const atMs = performance.now();
     if (this.#sample === undefined || atMs - this.#sample.atMs >= sampleMs) {
-      const [loop, last] = [performance.eventLoopUtilization(), this.#sample?.loop];
+      const loop = performance.eventLoopUtilization();
+      const last = this.#sample?.loop;
       this.#isLoopBusy =
         last !== undefined &&
         performance.eventLoopUtilization(loop, last).utilization > maxUtilization;

@@ -18,10 +18,8 @@ const passwordForms = [
 /** The container's arguments and variables, and the files that they name, without comments. */
 export async function settingsOf(proc: string, start: ContainerStart): Promise<string> {
   const own = [...start.words, ...start.env].join('\n');
-  const [texts, paths] = [
-    [own],
-    new Set(own.match(passwordFile)).union(new Set(own.match(namedFile))),
-  ];
+  const texts = [own];
+  const paths = new Set(own.match(passwordFile)).union(new Set(own.match(namedFile)));
   for (const path of paths.values().take(most.files)) {
     await using file = await holdDirect(resolve('/', start.directory, path), `${proc}/root/`);
     const status = await file?.stat();

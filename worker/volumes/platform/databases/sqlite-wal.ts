@@ -29,7 +29,8 @@ export async function readCommits(wal: FileHandle): Promise<Commits | undefined>
   const checksum = runningChecksum(header.readUInt32BE(0) === magic);
   if (checksum(header.subarray(0, 24)) !== header.readBigUInt64BE(24)) return undefined;
   const frameBytes = frameHeaderBytes + pageBytes;
-  const [offsets, uncommitted] = [new Map<number, number>(), new Map<number, number>()];
+  const offsets = new Map<number, number>();
+  const uncommitted = new Map<number, number>();
   let pageCount = 0;
   for (let at = walHeaderBytes; ; at += frameBytes) {
     const frame = await readAt(wal, at, frameBytes);
@@ -54,7 +55,8 @@ export async function checkpoint(
 ): Promise<void> {
   for (const [page, offset] of offsets) {
     if (page > pageCount) continue;
-    const [content, start] = [await readAt(wal, offset, pageBytes), (page - 1) * pageBytes];
+    const content = await readAt(wal, offset, pageBytes);
+    const start = (page - 1) * pageBytes;
     for (let done = 0; done < pageBytes;)
       done += (await database.write(content, done, pageBytes - done, start + done)).bytesWritten;
   }
@@ -63,7 +65,8 @@ export async function checkpoint(
 }
 
 function runningChecksum(isLittleEndian: boolean): (bytes: Buffer) => bigint {
-  let [first, second] = [0, 0];
+  let first = 0;
+  let second = 0;
   return ({ buffer, byteOffset, length }) => {
     const words = new DataView(buffer, byteOffset, length);
     for (let at = 0; at < length; at += 8) {

@@ -29,7 +29,8 @@ export async function keptDirectories(root: string): Promise<readonly KeptCopy[]
 
 /** The `_data` of a kept copy. It is outside the engine's volumes, unless those have a mount of their own. */
 export async function keptPath(root: string, copyId: string): Promise<string> {
-  const [own, volumes] = [join(root, 'shoal'), join(root, 'volumes')];
+  const own = join(root, 'shoal');
+  const volumes = join(root, 'volumes');
   await mkdir(own, { recursive: true, mode: 0o700 });
   // The kernel compares the mounts before it looks for the file.
   const missing = randomUUID();

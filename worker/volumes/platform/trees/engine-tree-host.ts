@@ -134,10 +134,8 @@ export class EngineTreeHost implements TreeHost {
       !this.#staged.has(path) &&
       ((await unless(['ENOENT'], lstat(path)))?.mtimeMs ?? NaN) <= sinceMs;
     const names = (await unless(['ENOENT'], readdir(cache))) ?? [];
-    const [used, unused] = [
-      new Set(names.length === 0 ? [] : await mounted()),
-      new Array<Cached>(),
-    ];
+    const used = new Set(names.length === 0 ? [] : await mounted());
+    const unused = new Array<Cached>();
     for (const path of names.map((name) => join(cache, name))) {
       const remove = async (): Promise<void> => {
         if (!(await isIdle(path))) return;
@@ -248,10 +246,12 @@ export class EngineTreeHost implements TreeHost {
   /** Loads a read-only tree, whose unchanged files may become hard links into an earlier version. */
   async #withTwins(cache: string, source: TreeSource, signal: AbortSignal): Promise<NewEntry[]> {
     const versions = source.earlier?.map((version) => join(cache, hash('sha256', version)));
-    const [earlier, now] = [versions?.find(existsSync), new Date(this.#parts.clock.wallMs())];
+    const earlier = versions?.find(existsSync);
+    const now = new Date(this.#parts.clock.wallMs());
     if (earlier === undefined) return [...(await this.#owned(await source.load(), signal))];
     await utimes(earlier, now, now);
-    const [root, paths] = [join(earlier, 'root'), ['']];
+    const root = join(earlier, 'root');
+    const paths = [''];
     for await (const { path } of walk(root, wholeTree, signal)) paths.push(path);
     const present = await this.#files.read(root, paths, { ...source, signal });
     const entries = await this.#owned(await source.load([...present.values()]), signal);

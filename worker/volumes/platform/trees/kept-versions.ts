@@ -38,7 +38,8 @@ export function moveAside(place: string): string {
 export async function undoDeploy(root: string, deployId = ''): Promise<readonly string[]> {
   if (deployId === '') return [];
   const record = await readShipped(root);
-  const [shipped, kept] = [new Map(record.shipped), new Map(record.kept)];
+  const shipped = new Map(record.shipped);
+  const kept = new Map(record.kept);
   const moved: string[] = [];
   for (const [path, [id = '', movedBy, ...signatures]] of record.kept) {
     if (movedBy !== deployId) continue;

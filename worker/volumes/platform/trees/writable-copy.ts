@@ -106,7 +106,8 @@ export class StagedUpdate implements AsyncDisposable {
 
   /** `load` returns the host's ids. */
   async stage(load: TreeSource['load'], work: FileWork): Promise<void> {
-    const [root, staging] = [this.#root, `${dirname(this.#root)}/shoal-staged`];
+    const root = this.#root;
+    const staging = `${dirname(this.#root)}/shoal-staged`;
     await rm(staging, { recursive: true, force: true });
     const record = await unless(['ENOENT'], lstat(`${root}/${recordName}`, { bigint: true }));
     const { isFile, version, shipped, kept } = await readShipped(root);
@@ -124,10 +125,8 @@ export class StagedUpdate implements AsyncDisposable {
     const needed = this.#needed;
     for (const batch of batchesOf(entries, 'checking', work)) {
       for (const entry of batch.filter(({ path }) => path.split('/')[0] !== recordName)) {
-        const [path, signature] = [
-          this.#isFile ? singleName : entry.path,
-          await signatureOf(entry),
-        ];
+        const path = this.#isFile ? singleName : entry.path;
+        const signature = await signatureOf(entry);
         this.#wanted.set(path, { entry, signature });
         const found = present.get(path);
         if (hasContentOf(entry, found)) this.#inodes.set(path, found.inode);

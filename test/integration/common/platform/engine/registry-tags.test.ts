@@ -139,7 +139,8 @@ test('a secure registry gets nothing over plain HTTP', async () => {
 
 test("a real registry needs its login, and a certificate that the engine's settings accept", async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'shoal-tags-'));
-  const [address, directory] = [`127.0.0.1:${await freePort()}`, join(folder.path, 'registry')];
+  const address = `127.0.0.1:${await freePort()}`;
+  const directory = join(folder.path, 'registry');
   const place = { inside: ['env'], exec: promisify(execFile) };
   await using _ = await Registry.start(place, { address, directory, isTls: true, isClosed: true });
   const stored = join(

@@ -14,7 +14,8 @@ import { EngineSocket } from '../../../../../node/httpapi/adapter/engine-http.ts
 import { readEngine } from '../../../../../node/httpapi/engine-calls.ts';
 
 const signal = new AbortController().signal;
-const [containers, cache] = [[{ SizeRw: 5 }], [{ Size: 7 }, { Size: 11, InUse: true }]];
+const containers = [{ SizeRw: 5 }];
+const cache = [{ Size: 7 }, { Size: 11, InUse: true }];
 
 function usageAt(minor: number, query: URLSearchParams) {
   if (minor < 52) return { Containers: containers, BuildCache: cache };
@@ -25,7 +26,9 @@ function usageAt(minor: number, query: URLSearchParams) {
 /** `calls` has the path of each accepted request but those that negotiate. */
 async function engineOf(oldest: number, newest: number) {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'shoal-versions-'));
-  const [socket, range, calls] = [join(folder.path, 's'), { oldest, newest }, []];
+  const socket = join(folder.path, 's');
+  const range = { oldest, newest };
+  const calls = [];
   const server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.url, 'http://engine');
     const minor = Number(/^\/v1\.(\d+)\//.exec(pathname)?.[1] ?? range.newest);

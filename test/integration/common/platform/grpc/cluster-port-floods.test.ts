@@ -67,7 +67,11 @@ function frame(
   return Buffer.concat([head, payload]);
 }
 
-const [headers, reset, settings, ping, continuation] = [1, 3, 4, 6, 9] as const;
+const headers = 1;
+const reset = 3;
+const settings = 4;
+const ping = 6;
+const continuation = 9;
 const endOfHeaders = 4;
 const preface = Buffer.concat([
   Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),

@@ -27,7 +27,8 @@ async function silentAtFirst() {
 }
 
 test('a stalled attempt is closed and repeated, also in TLS and on a closed client', async () => {
-  const [plain, secure] = [await silentAtFirst(), await silentAtFirst()];
+  const plain = await silentAtFirst();
+  const secure = await silentAtFirst();
   const client = openClient(plain.place, credentials.createInsecure(), callerOptions);
   onTestFinished(() => client.close());
   const ready = new Promise((resolve) => client.waitForReady(Infinity, resolve));

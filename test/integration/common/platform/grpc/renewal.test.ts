@@ -23,7 +23,8 @@ import { freePort } from '../../../../lib/sockets.ts';
 const clusterId = paddedId<'cluster'>('cluster');
 const options = { signal: new AbortController().signal };
 let rig: CaRig;
-let [manager, worker]: Member[] = [];
+let manager: Member;
+let worker: Member;
 let server: ClusterServer;
 let dialer: GrpcDialer;
 let channel: DialedChannel;
@@ -91,7 +92,8 @@ test('after a renewal a stream stays open, and calls outlive the old certificate
   const next = await openSession();
   expect(await heartbeat()).toBe('done');
   await rig.update({ longNodeCertExpiryMs: 365 * 86_400_000 });
-  const [renewedManager, renewed] = [await rig.renew(manager), await rig.renew(worker)];
+  const renewedManager = await rig.renew(manager);
+  const renewed = await rig.renew(worker);
   vi.spyOn(Date, 'now').mockReturnValue(rig.wallMs + 100 * 86_400_000);
   expect(await heartbeat()).toBe('unauthenticated');
   server.update(renewedManager);
@@ -101,7 +103,8 @@ test('after a renewal a stream stays open, and calls outlive the old certificate
 
 test('during a rotation old and new certificates accept each other', async () => {
   await rig.rotate();
-  const [newManager, newWorker] = [await rig.renew(manager), await rig.renew(worker)];
+  const newManager = await rig.renew(manager);
+  const newWorker = await rig.renew(worker);
   for (const [serving, calling] of [
     [newManager, worker],
     [manager, newWorker],

@@ -32,7 +32,8 @@ let channel: DialedChannel;
 beforeEach(async () => {
   working = [];
   const authority = await TestAuthority.found();
-  const [nodeId, port] = [paddedId<'node'>('n1'), await freePort()];
+  const nodeId = paddedId<'node'>('n1');
+  const port = await freePort();
   const credentials = await authority.issue({ nodeId, role: 'manager' });
   server = new ClusterServer({
     credentials,

@@ -109,11 +109,9 @@ test('an nkey logs in', async () => {
 });
 
 test('a credentials file logs in', async () => {
-  const [operator, account, user] = [
-    keys.createOperator(),
-    keys.createAccount(),
-    keys.createUser(),
-  ];
+  const operator = keys.createOperator();
+  const account = keys.createAccount();
+  const user = keys.createUser();
   const unlimited = { subs: -1, data: -1, payload: -1 };
   const accountJwt = jwt(operator, account, {
     type: 'account',

@@ -134,7 +134,8 @@ describe('with JetStream', () => {
   test('a new leader continues after the duplicate window and an outage', async () => {
     const config = { name: 'OWN', subjects: ['shoal.>'], duplicate_window: nanos(100) };
     await nats.manage(({ streams }) => streams.add(config));
-    const [first, second] = [new TestManager().run('leader'), new TestManager()];
+    const first = new TestManager().run('leader');
+    const second = new TestManager();
     create('a', 'b');
     await expectStream(['c1', 'a', 'b'], 'OWN');
     await nats.kill();
@@ -168,7 +169,8 @@ describe('with JetStream', () => {
   });
 
   test('a follower supplies the events that a snapshot took from the leader', async () => {
-    const [leader, follower] = [new TestManager({ clock: real }), new TestManager()];
+    const leader = new TestManager({ clock: real });
+    const follower = new TestManager();
     const lifecycle = newNodeLifecycle({ role: NodeRole.manager });
     for (const { fixture } of managers)
       for (const id of ['m1', 'm2']) fixture.node(id, { lifecycle });
@@ -180,7 +182,8 @@ describe('with JetStream', () => {
   });
 
   test('a gap replaces the events that only a snapshot holds', async () => {
-    const [first, second] = [new TestManager().run('leader'), new TestManager()];
+    const first = new TestManager().run('leader');
+    const second = new TestManager();
     await expectStream(['c1']);
     await first.stop();
     create('lost');
@@ -208,7 +211,8 @@ describe('with JetStream', () => {
   });
 
   test('a recovery that undoes published changes begins with a gap and stops the old cluster', async () => {
-    const [old, survivor] = [new TestManager().run('leader'), new TestManager()];
+    const old = new TestManager().run('leader');
+    const survivor = new TestManager();
     for (const name of ['undone1', 'undone2']) old.fixture.service(name);
     await expectStream(['c1', 'undone1', 'undone2']);
     survivor.recover(7);
@@ -233,7 +237,8 @@ describe('with JetStream', () => {
   });
 
   test('a purged stream gets no old event again', async () => {
-    const [first, restarted] = [new TestManager().run('leader'), new TestManager()];
+    const first = new TestManager().run('leader');
+    const restarted = new TestManager();
     const purge = () => nats.manage(({ streams }) => streams.purge('SHOAL_EVENTS'));
     await expectStream(['c1']);
     await purge();
@@ -300,7 +305,8 @@ describe('without JetStream', () => {
     const seen: string[] = [];
     subscriber.subscribe('shoal.v1.>', { callback: (_, each) => seen.push(word(each.json())) });
     await subscriber.flush();
-    const [first, second] = [new TestManager().run('leader'), new TestManager().run('follower')];
+    const first = new TestManager().run('leader');
+    const second = new TestManager().run('follower');
     create('a');
     await expect.poll(() => seen, patiently).toEqual(['c1', 'a']);
     await first.stop();

@@ -26,7 +26,9 @@ const secured = (socket) => new TLSSocket(socket, { isServer: true, cert, key })
 
 /** An SMTP server that replies by a command's line or its first word. */
 async function listen(replies = {}, scheme = 'smtp') {
-  const [plain, encrypted, all] = [[], [], { ...usual, ...replies }];
+  const plain = [];
+  const encrypted = [];
+  const all = { ...usual, ...replies };
   const serve = (socket) => {
     let isData = false;
     const reader = createInterface({ input: socket, crlfDelay: Infinity });

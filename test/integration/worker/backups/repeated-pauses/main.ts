@@ -12,7 +12,8 @@ import { EngineVolumeHost } from '../../../../../worker/volumes/platform/engine-
 import { isShoalError } from '../../../../../common/pure/errors.ts';
 
 const [socketPath, directory, mode, rounds, ...names] = process.argv.slice(2);
-const [clock, { signal }] = [new NodeClock(), new AbortController()];
+const clock = new NodeClock();
+const { signal } = new AbortController();
 const engine = new EngineClient(socketPath);
 const host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
 const { containers } = hostBackupPorts(engine.connection, directory, diskOwner());

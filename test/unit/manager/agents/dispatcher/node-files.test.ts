@@ -78,7 +78,8 @@ async function follow(node: string) {
 }
 
 test('a node gets a secret once, with the first task that needs it, and drops it with the last', async () => {
-  const [one, two] = [await follow('one'), await follow('two')];
+  const one = await follow('one');
+  const two = await follow('two');
   rig.task('a', {}, 'app');
   expect(await one()).toEqual(['file key 3', 'assign a']);
   rig.task('b', {}, 'app');

@@ -79,7 +79,8 @@ test.each([
   ['while the route stays', []],
   ['after the route is removed', [{ ...shop(), route: undefined }]],
 ])('a task stops only when no node routes to it, %s', async (_, updates) => {
-  const [one, two] = [await connect('one'), await connect('two')];
+  const one = await connect('one');
+  const two = await connect('two');
   const told = () => one.assignments.last.assign[0].desiredState;
   for (const value of updates) await change(putValue('shop', { kind: 'serviceSpec', value }));
   const value = objects.newTaskDesired({ state: TaskState.shutdown });

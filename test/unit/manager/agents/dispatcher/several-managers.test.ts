@@ -456,7 +456,8 @@ describe('a new leader', () => {
 
   test('marks all down together, and whoever turns up meanwhile is ready in the end', async () => {
     await leadAt(a);
-    const [one, two] = [new NodeClient(a, 'one'), new NodeClient(a, 'two')];
+    const one = new NodeClient(a, 'one');
+    const two = new NodeClient(a, 'two');
     await one.open();
     await two.open();
     await a.clock.advance(14_000);

@@ -3,8 +3,10 @@ import { watchStaleStore } from '../../../../../manager/agents/dispatcher/stale-
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 
 test('a store is stale only while a disk hangs and reads do not catch up', async () => {
-  const [clock, changes] = [new VirtualClock(), []];
-  let [hangs, barrierMs] = [false, 0];
+  const clock = new VirtualClock();
+  const changes = [];
+  let hangs = false;
+  let barrierMs = 0;
   const parts = {
     clock,
     proposer: { barrier: (signal) => clock.sleep(barrierMs, signal) },

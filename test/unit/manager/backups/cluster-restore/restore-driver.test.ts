@@ -145,7 +145,8 @@ test.for([
 );
 
 test('the copy that a rehearsal has left is not taken for newer data', async () => {
-  const [rehearsal, rig] = [await backedUp(), await backedUp()];
+  const rehearsal = await backedUp();
+  const rig = await backedUp();
   await rehearsal.restore({ rehearse: true });
   await rehearsal.end('data');
   const { lineage, generation } = rehearsal.volume('data').home;

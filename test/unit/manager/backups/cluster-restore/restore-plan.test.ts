@@ -61,7 +61,8 @@ test('a damaged state offers the one before', async () => {
 });
 
 test('the state of a newer, empty cluster is passed over, and two with services need a choice', async () => {
-  const [rig, empty] = [await deployed(), new RestoreRig()];
+  const rig = await deployed();
+  const empty = new RestoreRig();
   await empty.backUpState();
   await rig.backUpState();
   await rig.backUpState({ series: 'c2', bytes: empty.folders.cluster[0].bytes });

@@ -8,11 +8,9 @@ import { newClusterSpec, newServiceSpec } from '../../../../../proto/gen/specs.t
 import { context } from '../../../../lib/manager/control-rig.ts';
 import { NotifyRig, problem } from '../../../../lib/manager/notify-rig.ts';
 
-const [web, blog, node] = [
-  problem('service-down', 'web', 'service web runs 0 of 1 task: it failed'),
-  problem('service-degraded', 'blog'),
-  problem('node-down', 'n1'),
-];
+const web = problem('service-down', 'web', 'service web runs 0 of 1 task: it failed');
+const blog = problem('service-degraded', 'blog');
+const node = problem('node-down', 'n1');
 
 async function start(fields = {}) {
   const rig = new NotifyRig();

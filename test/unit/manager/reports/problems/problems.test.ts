@@ -22,7 +22,9 @@ import * as specs from '../../../../../proto/gen/specs.ts';
 import { HomesRig, volumeSpec } from '../../../../lib/manager/homes-rig.ts';
 import { ProblemsRig as Rig } from '../../../../lib/manager/problems-rig.ts';
 
-const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
+const minuteMs = 60_000;
+const hourMs = 3_600_000;
+const dayMs = 86_400_000;
 const never = {
   restart: specs.newRestartPolicy({ condition: specs.RestartCondition.restartNone }),
 };

@@ -8,7 +8,8 @@ test("a stack's name selects its services and its releases", async () => {
   await rig.deploy({ web: {}, db: {} });
   await rig.finish(await rig.start({ wiki: {} }, { name: 'docs' }));
   const entriesOf = async (service) => (await rig.api.timeline(context, { service })).Entries;
-  const [all, own] = [await entriesOf(''), await entriesOf('shop')];
+  const all = await entriesOf('');
+  const own = await entriesOf('shop');
   expect(new Set(own.map(({ Service }) => Service))).toEqual(new Set(['', 'shop_web', 'shop_db']));
   const releases = (entries) => entries.filter(({ Kind }) => Kind === 'release');
   expect(releases(own)).toEqual(releases(all).filter(({ Message }) => Message.includes('shop')));

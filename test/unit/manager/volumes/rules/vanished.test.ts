@@ -162,7 +162,8 @@ test('creating a held service again is no consent', () => {
 });
 
 test('scaling up is no consent for the volume of a slot', () => {
-  const [rig, options] = [new HomesRig(), { mounts: ['d{{.Task.Slot}}'], replicas: 2 }];
+  const rig = new HomesRig();
+  const options = { mounts: ['d{{.Task.Slot}}'], replicas: 2 };
   rig.create('db', options);
   report(rig, recorded(rig, 'd2'), 'd2');
   rig.change('db', { ...options, replicas: 0 });
@@ -183,7 +184,8 @@ test('the timeline names the per-node data of a service that a node has lost', a
   const rig = new HomesRig();
   rig.create('db', { labels: { 'shoal.volumes': 'per-node' } });
   rig.copy('n1', 'unused', {});
-  const [proposer, { status }] = [new StoreProposer(rig.fixture), rig.view.node('n1')];
+  const proposer = new StoreProposer(rig.fixture);
+  const { status } = rig.view.node('n1');
   const description = { ...status.description, volumes: newVolumeInventory() };
   const writer = new StatusWriter({
     proposer,

@@ -99,7 +99,8 @@ describe('running a task', () => {
     await launch(assignmentOf('t1'));
     await run(executor.inspect('t1', signal));
     await clock.settle();
-    const [inspects, lists] = [engine.callCount('inspect'), engine.callCount('list')];
+    const inspects = engine.callCount('inspect');
+    const lists = engine.callCount('list');
     for (let turn = 0; turn < 10; turn += 1) await run(executor.inspect('t1', signal));
     expect(await run(executor.inspect('unknown', signal))).toBeUndefined();
     expect(engine.callCount('inspect') - inspects).toBeLessThanOrEqual(1);

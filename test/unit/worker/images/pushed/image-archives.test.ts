@@ -44,10 +44,12 @@ test('archives share equal layers, and a damaged file ends those that have it', 
 
 function node() {
   const clock = new VirtualClock();
-  const [archived, tags] = [new Set(), new Map()];
+  const archived = new Set();
+  const tags = new Map();
   const space = { freeBytes: 50e9 };
   const room = diskOwner({ clock, read: async () => diskWith(space.freeBytes, 100e9) });
-  const [leases, sweeps] = [new LayerLeases(clock), []];
+  const leases = new LayerLeases(clock);
+  const sweeps = [];
   const keeper = new ImageKeeper({
     engine: {
       list: async () => [...tags].map(([tag, id]) => ({ id, tags: [tag] })),

@@ -10,7 +10,8 @@ import { tarFile } from '../../../../../common/run/image-archive/tar.ts';
 import { admin, imageOf, newDisk, node, signal } from '../../../../lib/layer-nodes.ts';
 
 const base = Buffer.alloc(2_000_000, 'base');
-const [first, second] = [await imageOf(base, 'one'), await imageOf(base, 'two')];
+const first = await imageOf(base, 'one');
+const second = await imageOf(base, 'two');
 
 test('a second image costs its new layer, and both come back from the archives after a prune', async () => {
   const n1 = node();
@@ -143,7 +144,8 @@ test.each([
 ])(
   'a layer with %s is refused, although the node has the true one',
   async (_, bytes, more, text) => {
-    const [n1, image] = [node(), await imageOf('one')];
+    const n1 = node();
+    const image = await imageOf('one');
     await n1.upload(first);
     const blobs = [{ layer: image.layers[0], digest: sha256(bytes), size: bytes.length, ...more }];
     const archive = [tarFile('config', image.config), message({ blobs }), tarFile('blob', bytes)];
@@ -154,7 +156,8 @@ test.each([
 );
 
 test('a layer whose compression the engine refuses is loaded uncompressed', async () => {
-  const [n1, files] = [node(), new LayerDirectory(newDisk(), '/layers')];
+  const n1 = node();
+  const files = new LayerDirectory(newDisk(), '/layers');
   for (const content of first.contents) await files.add([gzipSync(content)], first.layers);
   await n1.upload({ ...first, files });
   expect([[...n1.engine.images.keys()], n1.wire.bytes < 20_000]).toEqual([[first.id], true]);
@@ -191,7 +194,8 @@ describe('an image moves whole', () => {
   });
 
   test('if the data root has no room for a large layer', async () => {
-    const [n1, large] = [node(), await imageOf(Buffer.alloc(17e6, 'x'))];
+    const n1 = node();
+    const large = await imageOf(Buffer.alloc(17e6, 'x'));
     const n2 = node(n1);
     await n1.upload(large);
     n2.state.free = 1e6;
@@ -237,7 +241,9 @@ test.each([true, false])(
   async (isPushed) => {
     const n1 = node();
     const n2 = node(n1);
-    const [slow, ended, { load }] = [Promise.withResolvers(), new AbortController(), n1.engine];
+    const slow = Promise.withResolvers();
+    const ended = new AbortController();
+    const { load } = n1.engine;
     const isLoading = Promise.withResolvers();
     n1.engine.load = (archive) => (isLoading.resolve(), slow.promise.then(() => load(archive)));
     const upload = n1.upload(first);
@@ -255,7 +261,8 @@ test.each([true, false])(
 );
 
 test('a short delta cannot make a node copy its base without end, and leaves no file', async () => {
-  const [n1, files] = [node(), new LayerDirectory(newDisk(), '/layers')];
+  const n1 = node();
+  const files = new LayerDirectory(newDisk(), '/layers');
   await n1.upload(first);
   const before = (await n1.entries()).length;
   const records = Buffer.alloc(16 * 1000);

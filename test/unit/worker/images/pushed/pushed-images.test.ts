@@ -21,7 +21,8 @@ import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 const { signal } = new AbortController();
 const digest = (content) => `sha256:${createHash('sha256').update(content).digest('hex')}`;
 const configText = '{"rootfs":{}}';
-const [hex, other] = [digest(configText).slice(7), 'b'.repeat(64)];
+const hex = digest(configText).slice(7);
+const other = 'b'.repeat(64);
 const id = `sha256:${hex}`;
 const layer = `${hex}/layer.tar`;
 const listed = (config = hex) => ({ Config: `${config}.json`, Layers: [layer] });
@@ -186,7 +187,8 @@ describe('the layers that an engine has', () => {
 /** A node whose holders send what `sources` says: an archive's reader, or nothing if they are down. It has no place for layers. */
 function node(sources) {
   const held = new Map<string, string[]>();
-  const [reports, opened] = [[], []];
+  const reports = [];
+  const opened = [];
   const engine = {
     find: async (reference) => {
       const found = [...held].find(([key, tags]) => key === reference || tags.includes(reference));

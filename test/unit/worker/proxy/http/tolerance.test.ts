@@ -84,10 +84,8 @@ describe('a request', () => {
   it('can switch to another protocol than WebSocket, even in the middle of its body', async () => {
     await using stage = await Stage.start(1);
     const upgrade = 'Connection: Upgrade\r\nUpgrade: SPDY/3.1';
-    const [asked, agreed] = [
-      head('POST /', 'Content-Length: 4', upgrade),
-      `HTTP/1.1 101 OK\r\n${upgrade}\r\n\r\n`,
-    ];
+    const asked = head('POST /', 'Content-Length: 4', upgrade);
+    const agreed = `HTTP/1.1 101 OK\r\n${upgrade}\r\n\r\n`;
     stage.answer = ({ peer }) => peer.say(agreed);
     const client = await stage.send(`${asked}bo`);
     await stage.say(client, 'dy and more');

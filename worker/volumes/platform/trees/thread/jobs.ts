@@ -50,7 +50,8 @@ export const jobs: FileJobs = {
     const real = fs.realpathSync(root);
     return reachable(paths, (path) =>
       withFile(join(real, path), holdFlags, (fd): FoundEntry[] => {
-        const [held, status] = [`/proc/self/fd/${fd}`, fs.fstatSync(fd)];
+        const held = `/proc/self/fd/${fd}`;
+        const status = fs.fstatSync(fd);
         const { mode, uid, gid, size } = status;
         if (size > bytes || fs.readlinkSync(held) !== join(real, path)) return [];
         const entry = { path, mode: mode & 0o7777, uid, gid, inode: status.ino };
