@@ -149,6 +149,7 @@ test('--json prints lists as the daemon gave them', async () => {
   expect(await printed('service ps --json web')).toEqual([taskJson({ id: 't1' })]);
   expect(await printed('node ls --json')).toEqual([]);
   expect(await printed('status --json')).toEqual({
+    Addresses: [],
     ClusterName: '',
     Info: infoJson(),
     Nodes: [],
