@@ -24,6 +24,9 @@ export interface PullImagesParts extends StepParts {
 /**
  * Has the destination pull the images of the running tasks before `move` begins. The pull then adds
  * nothing to the downtime, and a node that cannot get an image does not get the volume.
+ *
+ * This is a step of the move, and no need of `ImageFetcher`. It sends the task's assignment, which
+ * can say that the node must keep its copy of a tag, and a fetch request cannot.
  */
 export function afterPullingImages(parts: PullImagesParts, move: OperationRunner): OperationRunner {
   return async (run, signal) => {
