@@ -241,8 +241,6 @@ function hostPorts(): HostPorts {
   };
 }
 
-process.exitCode = await main(process.argv.slice(2));
-
 /** Tells systemd that the daemon is ready. Does nothing outside a unit of `Type=notify`. */
 function notifyReady(log: Log): void {
   if (process.env['NOTIFY_SOCKET'] === undefined) return;
@@ -268,3 +266,5 @@ class SocketApi extends ApiServer {
     await this.#terminals[Symbol.asyncDispose]();
   }
 }
+
+process.exitCode = await main(process.argv.slice(2));
