@@ -29,7 +29,8 @@ export class ClusterClock implements Clock {
     const hostMs = this.host.wallMs();
     const steadyMs = this.steadyMs();
     const isNear = Math.abs(hostMs - steadyMs) <= timeSlackMs;
-    return isNear ? hostMs : steadyMs;
+    // A store without a cluster has no time yet.
+    return isNear || this.#view.clusterMs === 0 ? hostMs : steadyMs;
   }
 
   /** The store's time, advanced by the monotonic clock since it was first read. The proposer reads it after each apply. */
