@@ -1,3 +1,4 @@
+import { NodeRole } from '../proto/gen/specs.ts';
 import type { ClusterApi } from '../proto/ports/cluster-api.ts';
 import { noMetrics } from '../common/ports/metrics.ts';
 import type { RpcHandler } from '../common/ports/rpc.ts';
@@ -150,6 +151,7 @@ export class Manager implements AsyncDisposable {
       // A join completes only once this manager votes. As a learner it adds no fault tolerance, and
       // the user would not know.
       await awaitSignal(this.#votes.promise, signal);
+      if (this.#isBelowFloor) await this.#resign(signal);
     }
     if (this.view.cluster() === undefined) {
       throw new ShoalError(
@@ -350,6 +352,21 @@ export class Manager implements AsyncDisposable {
    */
   #admitLastRelease(): void {
     if (!this.#isBelowFloor) this.#parts.consensus.post({ kind: 'admitLastRelease' });
+  }
+
+  /**
+   * A join cannot tell an older cluster from one of the last release, so this node learns it only
+   * from the log. It demotes itself, because leaving at once would cost the others its vote.
+   */
+  async #resign(signal: AbortSignal): Promise<void> {
+    const { nodeId, log } = this.#parts;
+    await this.#components.proposer.barrier(signal);
+    const node = this.view.node(nodeId);
+    if (!this.#isBelowFloor || node === undefined) return;
+    log.at('warn', 'this node stays a worker', { reason: belowFloor('this cluster') });
+    const context = { actor: { kind: 'node', nodeId }, traceId: '', signal } as const;
+    const spec = { ...node.spec, role: NodeRole.worker };
+    await this.api.updateNode(context, nodeId, node.specVersion, spec);
   }
 
   get #isBelowFloor(): boolean {

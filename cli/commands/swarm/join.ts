@@ -1,5 +1,6 @@
+import { belowFloor } from '../../../common/pure/cluster/feature-levels.ts';
 import { readInfo } from '../../render/views.ts';
-import type { CommandContext } from '../context.ts';
+import { CliError, type CommandContext } from '../context.ts';
 import { getDocker } from '../resources.ts';
 
 export interface JoinFlags {
@@ -26,5 +27,8 @@ export async function runJoin(
   };
   await context.api.call({ method: 'POST', path: '/swarm/join', body }, signal);
   const info = readInfo(await getDocker(context.api, '/info', signal));
+  const tooOld = belowFloor('this cluster');
+  if (info.warnings.some((warning) => warning.includes(tooOld)))
+    throw new CliError(`this node has joined only as a worker, because ${tooOld}`);
   context.out(`This node joined a swarm as a ${info.isManager ? 'manager' : 'worker'}.\n`);
 }

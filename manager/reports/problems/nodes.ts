@@ -1,3 +1,5 @@
+import { floorRelease } from '../../../common/pure/cluster/feature-levels.ts';
+import { isBelowFloor } from '../../store/levels.ts';
 import { boundedWarnings } from '../../../common/pure/host/node-warnings.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
@@ -65,6 +67,7 @@ function notReady(
   readyNames: ReadonlySet<string>,
   hint: string,
 ): readonly Finding[] {
+  if (isBelowFloor(node.status.description)) return [refusedNode(view, node)];
   const { state, message } = shownStatus(node.status);
   if (state === NodeState.nodeReady) return [];
   if (state !== NodeState.nodeDown && isConnecting(node, nowMs)) return [];
@@ -80,6 +83,17 @@ function notReady(
   const isSilent = !isConnected && node.lifecycle.role === NodeRole.worker;
   const remedy = `${isConnected ? reviveNode(node).description : bringBack(name)}, or, if it is gone for good, replace it with "shoal cluster rm ${nodeRef(view, node)}" and "shoal cluster up NEW-HOST"${isSilent ? hint : engineMoveHint(view, node)}`;
   return [{ ...about, cause, remedy }];
+}
+
+/** The node has no session, also while it still counts as ready. */
+function refusedNode(view: StoreView, node: NodeRow): Finding {
+  const name = nodeName(node);
+  return {
+    kind: 'node-down',
+    subject: nodeSubject(node),
+    cause: `node ${name} runs a release of Shoal before ${floorRelease}, which the managers refuse`,
+    remedy: `upgrade Shoal on ${name}, or, if it is gone for good, run "shoal cluster rm ${nodeRef(view, node)}"`,
+  };
 }
 
 /** Describes a node that is down, and whose name a ready node has. A clone can look like the same machine, so the remedy always warns. */

@@ -1,3 +1,4 @@
+import { isBelowFloor } from '../../store/levels.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { keepVolumesLabel } from '../../../common/pure/labels/labels.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
@@ -112,6 +113,8 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   if (isOnlyInImages(view, row)) return operationHold(view, row) ?? strayHold(view, row);
   if (isPaired(row)) return pairHold(view, row);
   if (node === undefined) return hold('which was removed', `join ${name} again`);
+  if (isBelowFloor(node.status.description))
+    return hold('whose release is too old', `upgrade Shoal on ${name}`);
   if (!nodeIs(node, 'connected')) {
     return hold(
       nodeIs(node, 'suspect', 'down') ? 'which is down' : 'which is not connected',

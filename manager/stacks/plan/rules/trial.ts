@@ -1,4 +1,5 @@
 // The scheduling trial of a plan. It packs the tasks greedily, and the scheduler may choose other nodes.
+import { isBelowFloor } from '../../../store/levels.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability, type ServiceSpec } from '../../../../proto/gen/specs.ts';
@@ -146,6 +147,8 @@ function misfitText(
 ): string {
   if (holder?.spec.availability === NodeAvailability.drain)
     return `its data is still on ${nodeName(holder)}, which is drained: ${drainAdvice(view, holder, volumes)}`;
+  if (holder && isBelowFloor(holder.status.description))
+    return `its data is on ${nodeName(holder)}, whose release is too old: upgrade Shoal there`;
   if (holder && isStalled(holder))
     return `its data is on ${nodeName(holder)}, which cannot start tasks because ${describeImpairment(holder)}: try again when that node has recovered`;
   if (holder) return `its data is on ${nodeName(holder)}, where it does not fit: ${why}`;

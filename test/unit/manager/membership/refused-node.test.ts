@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { floorLevel } from '../../../../common/pure/cluster/feature-levels.ts';
 import { nodeLoss } from '../../../../manager/lifecycle/course.ts';
+import { nodeFindings } from '../../../../manager/reports/problems/nodes.ts';
 import { NodeState } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { HomesRig } from '../../../lib/manager/homes-rig.ts';
@@ -35,4 +36,12 @@ test('an update starts no second writer beside it', () => {
   rig.change('db', { image: 'db:2', labels: { 'shoal.volumes': 'per-node' } });
   expect(rig.tasks(task.serviceId).map(({ id }) => id)).toEqual([task.id]);
   expect(rig.serviceNamed('db').lifecycle.message).toContain('waiting for an upgrade of node');
+});
+
+test('status names it at once, while it still counts as ready', () => {
+  const rig = new HomesRig();
+  rig.nodeDescription('n2', { levelMax: floorLevel - 1 });
+  expect(nodeFindings({ view: rig.view, nowMs: rig.view.clusterMs })).toMatchObject([
+    { kind: 'node-down', remedy: expect.stringContaining('upgrade Shoal on n2') },
+  ]);
 });
