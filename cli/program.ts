@@ -1,7 +1,7 @@
 import { decodeValue } from '../common/pure/text/text.ts';
 import { addImportVerbs } from './commands/import/options.ts';
 import { addStackVerbs } from './commands/stacks/options.ts';
-import { Command, CommanderError, Option } from 'commander';
+import { type Command, CommanderError, Option } from 'commander';
 
 import { packageCommit, packageVersion } from '../common/platform/package-version.ts';
 import { addAccessVerbs } from './commands/access/options.ts';
@@ -28,7 +28,7 @@ import { addRouteVerbs } from './commands/route/options.ts';
 import { addServiceVerbs } from './commands/service/options.ts';
 import { addCompletionVerb, addSwarmVerbs } from './commands/swarm/options.ts';
 import { addTaskVerbs } from './commands/task/options.ts';
-import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
+import { CliCommand, type CommandBody, type RunBody } from './verbs.ts';
 import { addVolumeVerbs } from './commands/volumes/options.ts';
 import { addDashboardVerb } from './commands/dashboard/options.ts';
 import { addEnvVerbs } from './commands/env/options.ts';
@@ -88,7 +88,7 @@ const helpGroups: Readonly<Record<string, string>> = {
 
 /** Builds the tree of commands. Each loads its code only when it runs. */
 export function buildProgram(ports: ProgramPorts): Program {
-  const program = new Command('shoal');
+  const program = new CliCommand('shoal');
   program
     .description('Shoal runs Docker Compose projects on a few servers of your own.')
     .enablePositionalOptions()
@@ -113,35 +113,34 @@ export function buildProgram(ports: ProgramPorts): Program {
   const run: RunBody = (body) => ports.run(program.opts<Target>(), body);
   addSwarmVerbs(program, run);
   addBackupVerbs(program, run);
-  const lazy = new LazyCommands();
-  addStackVerbs(program, { run, lazy });
-  addServiceVerbs(program, { run, lazy });
-  addComposeVerbs(program, { run, lazy });
-  addJobVerbs(program, { run, lazy });
+  addStackVerbs(program, run);
+  addServiceVerbs(program, run);
+  addComposeVerbs(program, run);
+  addJobVerbs(program, run);
   addTaskVerbs(program, run);
   addExplainVerbs(program, run);
-  addNotifyVerbs(program, { run, lazy });
-  addEncryptionVerbs(program, { run, lazy });
-  addRiskVerbs(program, { run, lazy });
+  addNotifyVerbs(program, run);
+  addEncryptionVerbs(program, run);
+  addRiskVerbs(program, run);
   addExecVerb(program, run);
-  addDashboardVerb(program, { run, lazy });
-  addNodeVerbs(program, { run, lazy });
-  addClusterVerbs(program, { run, lazy });
-  addNetworkVerbs(program, { run, lazy });
-  addVolumeVerbs(program, { run, lazy });
-  addRouteVerbs(program, { run, lazy });
-  addAddressVerbs(program, { run, lazy });
-  addDataVerbs(program, { run, lazy });
-  addEnvVerbs(program, { run, lazy });
-  addImageVerbs(program, { run, lazy });
-  addImportVerbs(program, { run, lazy });
-  addAccessVerbs(program, { run, lazy });
+  addDashboardVerb(program, run);
+  addNodeVerbs(program, run);
+  addClusterVerbs(program, run);
+  addNetworkVerbs(program, run);
+  addVolumeVerbs(program, run);
+  addRouteVerbs(program, run);
+  addAddressVerbs(program, run);
+  addDataVerbs(program, run);
+  addEnvVerbs(program, run);
+  addImageVerbs(program, run);
+  addImportVerbs(program, run);
+  addAccessVerbs(program, run);
   addCompletionVerb(program, ports.out);
   addHelpVerb(program, ports.out);
   groupCommands(program);
-  program.on('command:*', ([word = '']: readonly string[]) => refuseCommand(program, lazy, word));
+  program.on('command:*', ([word = '']: readonly string[]) => refuseCommand(program, word));
   const describe = (): CommandInfo => {
-    lazy.fillAll();
+    program.fillAll();
     return describeCommand(program);
   };
   return {
@@ -149,7 +148,7 @@ export function buildProgram(ports: ProgramPorts): Program {
       if (argv[0] === completeVerb) return complete(describe(), argv.slice(1), ports);
       const words = decoded(() => decodeArguments(program, argv, ports.err));
       // A `help` command does not trigger the lazy subcommand hooks, so build the whole tree first.
-      if (words.includes('help')) lazy.fillAll();
+      if (words.includes('help')) program.fillAll();
       return runProgram(program, words, ports);
     },
     describe,
@@ -167,15 +166,15 @@ function commandDescription(command: Command): string {
 }
 
 /** Suggests the commands that end with a verb such as `logs`. For any other word, Commander suggests a similar one. */
-function refuseCommand(program: Command, lazy: LazyCommands, word: string): void {
-  lazy.fillAll();
+function refuseCommand(program: CliCommand, word: string): void {
+  program.fillAll();
   const groups = program.commands
     .filter(({ commands }) => commands.some((one) => [one.name(), ...one.aliases()].includes(word)))
     .map((group) => group.name());
   const usual = groups.filter((name) => ['stack', 'compose', 'service'].includes(name));
   const lines = (usual.length > 0 ? usual : groups).map((name) => `"shoal ${name} ${word}"`);
   // Commander's types omit this method.
-  if (lines.length === 0) (program as Command & { unknownCommand(): never }).unknownCommand();
+  if (lines.length === 0) (program as CliCommand & { unknownCommand(): never }).unknownCommand();
   const list = [lines.slice(0, -1).join(', '), lines.at(-1)].filter(Boolean).join(' or ');
   program.error(`error: unknown command '${word}'\n(Did you mean ${list}?)`);
 }

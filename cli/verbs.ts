@@ -1,4 +1,4 @@
-import { type Command, Option } from 'commander';
+import { Command, Option } from 'commander';
 
 import type { CommandContext } from './commands/context.ts';
 import type { RemovalPath } from './commands/remove.ts';
@@ -9,10 +9,115 @@ export type CommandBody = (context: CommandContext, signal: AbortSignal) => Prom
 /** Runs a command's body against the daemon that the command line names. */
 export type RunBody = (body: CommandBody) => Promise<void>;
 
-/** The dependencies that are needed to register a group of commands. */
-export interface VerbPorts {
-  readonly run: RunBody;
-  readonly lazy: LazyCommands;
+/** A command of Commander, with the options that many verbs share and with lazy subcommands. */
+export class CliCommand extends Command {
+  #pendingFill: ((command: CliCommand) => void) | undefined;
+
+  override createCommand(name?: string): CliCommand {
+    return new CliCommand(name);
+  }
+
+  /**
+   * Defers `fill`, which adds options and subcommands, until the parent dispatches to this command.
+   * Building the whole tree takes longer than most commands take to run.
+   */
+  fillLazily(fill: (command: CliCommand) => void): this {
+    this.#pendingFill = fill;
+    this.parent?.hook('preSubcommand', (_, chosen) => {
+      if (chosen === this) this.#fill();
+    });
+    return this;
+  }
+
+  /** Builds the whole command tree, for help, completion and the reference pages. */
+  fillAll(): void {
+    this.#fill();
+    for (const command of this.commands as CliCommand[]) command.fillAll();
+  }
+
+  #fill(): void {
+    const fill = this.#pendingFill;
+    this.#pendingFill = undefined;
+    fill?.(this);
+  }
+
+  /** Adds a subcommand whose verbs `addVerbs` adds lazily. */
+  group(name: string, description: string, addVerbs: (group: CliCommand) => void): CliCommand {
+    return this.command(name).description(description).fillLazily(addVerbs);
+  }
+
+  listCommand(description: string): CliCommand {
+    return this.command('ls').alias('list').description(description);
+  }
+
+  removeCommand(description: string): CliCommand {
+    return this.command('rm').alias('remove').description(description);
+  }
+
+  /** Adds an option that collects all its values. */
+  repeatableOption(flags: string, description: string): this {
+    return this.option(flags, description, collect);
+  }
+
+  /** Adds an option whose value must be one of `choices`. */
+  choiceOption(flags: string, description: string, choices: readonly string[]): this {
+    return this.addOption(new Option(flags, description).choices(choices));
+  }
+
+  /** The option of every command that prints JSON for programs. */
+  jsonOption(description = 'print JSON, as the API gives it'): this {
+    return this.option('--json', description);
+  }
+
+  /** The option of every command that asks before it destroys data; see `confirm`. */
+  yesOption(): this {
+    return this.option(
+      '-y, --yes',
+      'do not ask for confirmation; without a terminal, a question needs this',
+    );
+  }
+
+  acceptOption(): this {
+    return this.repeatableOption(
+      '--accept <id>',
+      'answer yes to the question with this id (repeatable)',
+    );
+  }
+
+  restoreOptions(): this {
+    return this.option(
+      '--restore',
+      'first restore the volumes that would start empty from their snapshots',
+    ).option('--no-restore', 'start such volumes empty, without looking for snapshots');
+  }
+
+  /** `--format` of a verb that lists. `program.ts` checks the template. */
+  listFormatOption(): this {
+    const description = 'print with a Go template, "table TEMPLATE" or "json"';
+    return this.addOption(
+      new Option('--format <template>', description).conflicts(['json', 'quiet']),
+    );
+  }
+
+  /** `--json` and `--format` of a verb that lists. */
+  listOptions(): this {
+    return this.jsonOption().listFormatOption();
+  }
+
+  /** The options of a verb that lists the tasks of something. */
+  taskListOptions(): this {
+    return this.repeatableOption('-f, --filter <key=value>', 'filter the list (repeatable)')
+      .option('-q, --quiet', 'print ids only')
+      .option('--no-trunc', 'do not truncate ids, images and errors')
+      .listOptions();
+  }
+
+  /** `--json` and `--format` of a verb that inspects. */
+  inspectOptions(jsonDescription?: string): this {
+    const description = 'print each with a Go template, or all on one line with "json"';
+    const format = new Option('-f, --format <template>', description).conflicts(['json', 'pretty']);
+    return this.jsonOption(jsonDescription).addOption(format);
+  }
 }
 
 /** Collects all values of a repeatable option. */
@@ -20,101 +125,18 @@ export function collect(value: string, before: readonly string[] | undefined): r
   return [...(before ?? []), value];
 }
 
-/** Creates an option whose value must be one of `choices`. */
-export function choiceOption(
-  flags: string,
-  description: string,
-  choices: readonly string[],
-): Option {
-  return new Option(flags, description).choices([...choices]);
-}
-
-/** The option of every command that prints JSON for programs. */
-export function jsonOption(description = 'print JSON, as the API gives it'): Option {
-  return new Option('--json', description);
-}
-
-/** The option of every command that asks before it destroys data; see `confirm`. */
-export function yesOption(): Option {
-  return new Option(
-    '-y, --yes',
-    'do not ask for confirmation; without a terminal, a question needs this',
-  );
-}
-
-/** `--format` of a verb that lists. `program.ts` checks the template. */
-export function listFormatOption(): Option {
-  const description = 'print with a Go template, "table TEMPLATE" or "json"';
-  return new Option('--format <template>', description).conflicts(['json', 'quiet']);
-}
-
-/** `--format` of a verb that inspects. */
-export function inspectFormatOption(): Option {
-  const description = 'print each with a Go template, or all on one line with "json"';
-  return new Option('-f, --format <template>', description).conflicts(['json', 'pretty']);
+/** The action of a verb that removes the objects at `path` that its arguments name. */
+export function removeAction(path: RemovalPath, run: RunBody): (refs: string[]) => Promise<void> {
+  return async (refs) => {
+    const { runRemove } = await import('./commands/remove.ts');
+    await run((context, signal) => runRemove(context, { path, refs }, signal));
+  };
 }
 
 /** Adds `rm` to the verbs of the objects at `path`. */
-export function addRemoveVerb(group: Command, path: RemovalPath, run: RunBody): void {
+export function addRemoveVerb(group: CliCommand, path: RemovalPath, run: RunBody): void {
   group
-    .command('rm')
-    .alias('remove')
-    .description(`remove ${group.name()}s`)
+    .removeCommand(`remove ${group.name()}s`)
     .argument(`<${group.name()}...>`, 'names or ids')
-    .action(async (refs: string[]) => {
-      const { runRemove } = await import('./commands/remove.ts');
-      await run((context, signal) => runRemove(context, { path, refs }, signal));
-    });
-}
-
-/**
- * Defers the creation of subcommands and options until their command is selected. Building the
- * whole tree takes longer than most commands take to run.
- */
-export class LazyCommands {
-  readonly #fills = new Map<Command, () => void>();
-  readonly #hooked = new Set<Command>();
-
-  /**
-   * Registers `fill`, which adds the options and subcommands of `command`. It runs once, when
-   * `parent` dispatches to `command`.
-   */
-  add(parent: Command, command: Command, fill: () => void): void {
-    this.#fills.set(command, fill);
-    if (this.#hooked.has(parent)) return;
-    this.#hooked.add(parent);
-    parent.hook('preSubcommand', (_, chosen) => {
-      this.#fill(chosen);
-    });
-  }
-
-  /** Builds the whole command tree, for help, completion and the reference pages. */
-  fillAll(): void {
-    // Commands that a `fill` registers are visited by this same loop.
-    for (const command of this.#fills.keys()) this.#fill(command);
-  }
-
-  #fill(command: Command): void {
-    const fill = this.#fills.get(command);
-    this.#fills.delete(command);
-    fill?.();
-  }
-}
-
-export function restoreOption(): Option {
-  return new Option(
-    '--restore',
-    'first restore the volumes that would start empty from their snapshots',
-  );
-}
-
-export function noRestoreOption(): Option {
-  return new Option('--no-restore', 'start such volumes empty, without looking for snapshots');
-}
-
-export function acceptOption(): Option {
-  return new Option(
-    '--accept <id>',
-    'answer yes to the question with this id (repeatable)',
-  ).argParser(collect);
+    .action(removeAction(path, run));
 }

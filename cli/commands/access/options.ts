@@ -1,32 +1,21 @@
-import type { Command } from 'commander';
+import { Option } from 'commander';
 
 import { apiRoles } from '../../../common/pure/access/api-roles.ts';
 import type { OutputFlags } from '../context.ts';
 import type { TokenCreateFlags } from './tokens.ts';
 import type { ContextFlags } from './platform/context-commands.ts';
 import { writePrivateFiles as writeFiles } from '../../platform/contexts.ts';
-import {
-  addRemoveVerb,
-  choiceOption,
-  collect,
-  jsonOption,
-  listFormatOption,
-  type RunBody,
-  type VerbPorts,
-} from '../../verbs.ts';
+import { addRemoveVerb, type CliCommand, type RunBody } from '../../verbs.ts';
 
 /** Adds `token`, `context` and `system`, the verbs of remote access. */
-export function addAccessVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const token = program.command('token').description('manage the tokens of the remote API');
-  lazy.add(program, token, () => {
-    addTokenVerbs(token, run);
-  });
-  const context = program.command('context').description('manage the clusters that you connect to');
-  lazy.add(program, context, () => {
-    addContextVerbs(context, run);
-  });
-  const system = program.command('system').description('commands that other programs run');
-  lazy.add(program, system, () => {
+export function addAccessVerbs(program: CliCommand, run: RunBody): void {
+  program.group('token', 'manage the tokens of the remote API', (token) =>
+    addTokenVerbs(token, run),
+  );
+  program.group('context', 'manage the clusters that you connect to', (context) =>
+    addContextVerbs(context, run),
+  );
+  program.group('system', 'commands that other programs run', (system) => {
     system
       .command('dial-stdio')
       .description("join standard input and output to the daemon's socket; ssh:// addresses use it")
@@ -37,21 +26,21 @@ export function addAccessVerbs(program: Command, { run, lazy }: VerbPorts): void
   });
 }
 
-function addTokenVerbs(group: Command, run: RunBody): void {
+function addTokenVerbs(group: CliCommand, run: RunBody): void {
   group
     .command('create')
     .description('create a token and print it once')
     .argument('<name>', 'name of the caller, as the timeline shows it')
-    .addOption(choiceOption('--role <role>', 'what it may do', apiRoles).makeOptionMandatory())
-    .option(
+    .addOption(
+      new Option('--role <role>', 'what it may do').choices(apiRoles).makeOptionMandatory(),
+    )
+    .repeatableOption(
       '--stack <name>',
       "limit it to a stack, or to a pattern such as 'pr-*' (repeatable)",
-      collect,
     )
-    .option(
+    .repeatableOption(
       '--grant <kind:name>',
       'let its stacks use something external, such as network:proxy (repeatable)',
-      collect,
     )
     .option('--ttl <duration>', 'lifetime, such as 12h or 90d; unlimited by default')
     .option('--bundle <directory>', 'write a client certificate instead, as docker needs one')
@@ -61,11 +50,8 @@ function addTokenVerbs(group: Command, run: RunBody): void {
       await run((context, signal) => runTokenCreate(context, { name, flags, writeFiles }, signal));
     });
   group
-    .command('ls')
-    .alias('list')
-    .description('list tokens')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listCommand('list tokens')
+    .listOptions()
     .action(async (flags: OutputFlags) => {
       const { runTokenLs } = await import('./tokens.ts');
       await run((context, signal) => runTokenLs(context, flags, signal));
@@ -73,7 +59,7 @@ function addTokenVerbs(group: Command, run: RunBody): void {
   addRemoveVerb(group, '/shoal/tokens', run);
 }
 
-function addContextVerbs(group: Command, run: RunBody): void {
+function addContextVerbs(group: CliCommand, run: RunBody): void {
   group
     .command('create')
     .description(
@@ -92,10 +78,8 @@ function addContextVerbs(group: Command, run: RunBody): void {
       await run((context, signal) => runContextCreate(context, { name, host, flags }, signal));
     });
   group
-    .command('ls')
-    .alias('list')
-    .description('list contexts')
-    .addOption(listFormatOption())
+    .listCommand('list contexts')
+    .listFormatOption()
     .action(async ({ format }: OutputFlags) => {
       const { runContextLs } = await import('./platform/context-commands.ts');
       await run(async (context) => {
@@ -120,9 +104,7 @@ function addContextVerbs(group: Command, run: RunBody): void {
       await run((context) => runContextUse(context, name));
     });
   group
-    .command('rm')
-    .alias('remove')
-    .description('remove a context')
+    .removeCommand('remove a context')
     .argument('<name>', 'name of the context')
     .action(async (name: string) => {
       const { runContextRm } = await import('./platform/context-commands.ts');

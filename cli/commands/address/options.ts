@@ -1,19 +1,14 @@
-import type { Command } from 'commander';
-
-import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 import type { OutputFlags } from '../context.ts';
 
 /** Adds `address`. */
-export function addAddressVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const group = program
-    .command('address')
-    .description('manage floating addresses, which a healthy node holds');
-  lazy.add(program, group, () => {
-    addVerbs(group, run);
-  });
+export function addAddressVerbs(program: CliCommand, run: RunBody): void {
+  program.group('address', 'manage floating addresses, which a healthy node holds', (group) =>
+    addVerbs(group, run),
+  );
 }
 
-function addVerbs(group: Command, run: RunBody): void {
+function addVerbs(group: CliCommand, run: RunBody): void {
   group
     .command('add')
     .description('add a floating address, and wait until a node holds it')
@@ -26,19 +21,14 @@ function addVerbs(group: Command, run: RunBody): void {
       );
     });
   group
-    .command('ls')
-    .alias('list')
-    .description('list the floating addresses, with the state of each node')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listCommand('list the floating addresses, with the state of each node')
+    .listOptions()
     .action(async (flags: OutputFlags) => {
       const { runAddressLs } = await import('./addresses.ts');
       await run((context, signal) => runAddressLs(context, flags, signal));
     });
   group
-    .command('rm')
-    .alias('remove')
-    .description('remove a floating address from all nodes')
+    .removeCommand('remove a floating address from all nodes')
     .argument('<ip>', 'the address')
     .action(async (address: string) => {
       const { runAddressRm } = await import('./addresses.ts');

@@ -1,20 +1,18 @@
-import type { Command } from 'commander';
-
 import type { CheckFlags } from './backup-checks.ts';
-import { jsonOption, yesOption, type RunBody } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 const clusterHelp =
   "the backups of the cluster's state, images and file trees, instead of a volume's";
 
 /** Adds `volume verify` and `volume repair`. */
-export function addBackupCheckVerbs(group: Command, run: RunBody): void {
+export function addBackupCheckVerbs(group: CliCommand, run: RunBody): void {
   group
     .command('verify')
     .description('restore a snapshot into scratch space, and compare it')
     .argument('[volume]', 'name or host path')
     .argument('[snapshot]', 'id; the newest by default')
     .option('--cluster', clusterHelp)
-    .addOption(jsonOption())
+    .jsonOption()
     .action(async (name: string | undefined, snapshot: string | undefined, flags: CheckFlags) => {
       const { runVolumeVerify } = await import('./backup-checks.ts');
       await run((context, signal) => runVolumeVerify(context, { name, snapshot, flags }, signal));
@@ -26,7 +24,7 @@ export function addBackupCheckVerbs(group: Command, run: RunBody): void {
     )
     .argument('[volume]', 'name or host path')
     .option('--cluster', clusterHelp)
-    .addOption(yesOption())
+    .yesOption()
     .action(async (name: string | undefined, flags: CheckFlags) => {
       const { runVolumeRepair } = await import('./backup-checks.ts');
       await run((context, signal) => runVolumeRepair(context, { name, flags }, signal));

@@ -1,14 +1,12 @@
-import type { Command } from 'commander';
-
 import { s3KeysHelp } from '../../../common/pure/backups/s3-keys.ts';
 import { addBackupCheckVerbs } from './backup-check-options.ts';
 import type { OutputFlags } from '../context.ts';
 import type { RestoreFlags } from './volume-restore.ts';
 import type { RepositoryFlags } from './repository.ts';
-import { collect, jsonOption, listFormatOption, yesOption, type RunBody } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 /** Adds the verbs of `volume` that work with backups. */
-export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
+export function addVolumeBackupVerbs(group: CliCommand, run: RunBody): void {
   addRepositoryVerbs(group.command('repository').description('say where backups go'), run);
   group
     .command('backup')
@@ -26,8 +24,7 @@ export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
     .command('snapshots')
     .description("list a volume's backups, the oldest first")
     .argument('<volume>', 'name or host path')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listOptions()
     .action(async (name: string, flags: OutputFlags) => {
       const { runVolumeSnapshots } = await import('./volume-backups.ts');
       await run((context, signal) => runVolumeSnapshots(context, { name, flags }, signal));
@@ -39,8 +36,7 @@ export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
     .argument('[path]', 'a directory or file within the volume')
     .option('--snapshot <id>', 'the newest by default')
     .option('-R, --recursive', 'also list the subdirectories')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listOptions()
     .action(async (name: string, path: string | undefined, flags: OutputFlags) => {
       const { runVolumeFiles } = await import('./volume-backups.ts');
       await run((context, signal) => runVolumeFiles(context, { ...flags, name, path }, signal));
@@ -49,7 +45,7 @@ export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
   addBackupCheckVerbs(group, run);
 }
 
-function addReadVerbs(group: Command, run: RunBody): void {
+function addReadVerbs(group: CliCommand, run: RunBody): void {
   group
     .command('restore')
     .description(
@@ -60,7 +56,7 @@ function addReadVerbs(group: Command, run: RunBody): void {
     .option('--undo', 'bring back what a restore or an import has replaced')
     .option('--cancel', 'stop the running restore or recovery, and leave the volume as it was')
     .option('-d, --detach', 'do not wait for the restore')
-    .addOption(yesOption())
+    .yesOption()
     .action(async (name: string, snapshot: string | undefined, flags: RestoreFlags) => {
       const { runVolumeRestore } = await import('./volume-restore.ts');
       await run((context, signal) => runVolumeRestore(context, { name, snapshot, flags }, signal));
@@ -76,7 +72,7 @@ function addReadVerbs(group: Command, run: RunBody): void {
     });
 }
 
-function addRepositoryVerbs(group: Command, run: RunBody): void {
+function addRepositoryVerbs(group: CliCommand, run: RunBody): void {
   group
     .command('set')
     .description('check a location for backups, and store it with its credentials')
@@ -103,8 +99,8 @@ function addRepositoryVerbs(group: Command, run: RunBody): void {
       'read a part of the stored data each day, and all of it within a month; on at first',
     )
     .option('--no-read-data', 'check only the structure of the backups')
-    .option('-e, --env <name=value>', 'a variable for restic, such as AWS_ACCESS_KEY_ID', collect)
-    .option('--env-file <file>', `read such variables from a file: ${s3KeysHelp}`, collect)
+    .repeatableOption('-e, --env <name=value>', 'a variable for restic, such as AWS_ACCESS_KEY_ID')
+    .repeatableOption('--env-file <file>', `read such variables from a file: ${s3KeysHelp}`)
     .option(
       '--cluster-schedule <cron>',
       "when to back up the cluster's state and its pushed images, in UTC, or none",
@@ -116,7 +112,7 @@ function addRepositoryVerbs(group: Command, run: RunBody): void {
   group
     .command('show')
     .description('show the location, without passwords')
-    .addOption(jsonOption())
+    .jsonOption()
     .action(async (flags: { readonly json?: boolean }) => {
       const { runRepositoryShow } = await import('./repository.ts');
       await run((context, signal) => runRepositoryShow(context, flags, signal));

@@ -1,14 +1,14 @@
-import { InvalidArgumentError, type Command } from 'commander';
+import { InvalidArgumentError } from 'commander';
 
 import { defaultListenAddress } from '../../../common/pure/net/node-address.ts';
 import { s3KeysHelp } from '../../../common/pure/backups/s3-keys.ts';
 import type { BackupFlags, RestoreFlags } from './backup.ts';
 import { onOwnNode } from '../context.ts';
 import { availabilityOption, dataPathHelp, listenHelp } from '../swarm/options.ts';
-import { collect, yesOption, type RunBody } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 /** Adds `backup` and `restore`. */
-export function addBackupVerbs(program: Command, run: RunBody): void {
+export function addBackupVerbs(program: CliCommand, run: RunBody): void {
   program
     .command('backup')
     .description(
@@ -19,7 +19,10 @@ export function addBackupVerbs(program: Command, run: RunBody): void {
       '--now',
       'back up to the backup repository instead, with file trees and pushed images but no volumes: see "shoal volume backup"',
     )
-    .option('-r, --recipient <key>', 'encrypt to this age public key instead (repeatable)', collect)
+    .repeatableOption(
+      '-r, --recipient <key>',
+      'encrypt to this age public key instead (repeatable)',
+    )
     .action(async (file: string | undefined, flags: BackupFlags) => {
       const { runBackup } = await import('./backup.ts');
       await run((context, signal) => runBackup(context, { file, flags }, signal));
@@ -27,7 +30,7 @@ export function addBackupVerbs(program: Command, run: RunBody): void {
   addRestoreVerb(program, run);
 }
 
-function addRestoreVerb(program: Command, run: RunBody): void {
+function addRestoreVerb(program: CliCommand, run: RunBody): void {
   const command = program
     .command('restore')
     .description('bring back a lost cluster on this empty node, from its backups or from a file')
@@ -36,8 +39,8 @@ function addRestoreVerb(program: Command, run: RunBody): void {
   addLocationOptions(command)
     .option('--nodes <count>', 'wait until this many nodes have joined (default: 1)', nodeCount)
     .option('--dry-run', 'only show the plan')
-    .addOption(yesOption())
-    .option('-i, --identity <file>', 'age key file, for a backup made with --recipient', collect)
+    .yesOption()
+    .repeatableOption('-i, --identity <file>', 'age key file, for a backup made with --recipient')
     .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
     .option('--listen-addr <address>', listenHelp, defaultListenAddress)
     .option('--data-path-addr <address>', dataPathHelp)
@@ -49,11 +52,11 @@ function addRestoreVerb(program: Command, run: RunBody): void {
 }
 
 /** Adds the options that open a backup location for a restore. */
-export function addLocationOptions(command: Command): Command {
+export function addLocationOptions(command: CliCommand): CliCommand {
   return command
     .option('--password-file <file>', 'the master password of the backups, or - for standard input')
-    .option('-e, --env <name=value>', 'a variable for restic, such as AWS_ACCESS_KEY_ID', collect)
-    .option('--env-file <file>', `read such variables from a file: ${s3KeysHelp}`, collect)
+    .repeatableOption('-e, --env <name=value>', 'a variable for restic, such as AWS_ACCESS_KEY_ID')
+    .repeatableOption('--env-file <file>', `read such variables from a file: ${s3KeysHelp}`)
     .option('--snapshot <id>', "the snapshot of the cluster's state; the newest by default")
     .option('--rehearse', 'restore a separate copy that leaves the cluster and its backups alone');
 }

@@ -1,4 +1,4 @@
-import { type Command, Option } from 'commander';
+import { Option } from 'commander';
 
 import { addLocationOptions } from '../backups/options.ts';
 import type { ClusterPorts } from './ports.ts';
@@ -13,7 +13,7 @@ import {
   type Target,
 } from '../../platform/contexts.ts';
 import { readVariable } from '../../platform/input.ts';
-import { collect, type RunBody, type VerbPorts, yesOption } from '../../verbs.ts';
+import { type CliCommand, collect, type RunBody } from '../../verbs.ts';
 
 type ClusterBody = (
   context: CommandContext,
@@ -22,23 +22,23 @@ type ClusterBody = (
 ) => Promise<void>;
 
 /** Adds the verbs that work on whole machines over ssh. */
-export function addClusterVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const cluster = program
+export function addClusterVerbs(program: CliCommand, run: RunBody): void {
+  program
     .command('cluster')
-    .description('name the cluster, and set up and maintain its machines over ssh');
-  lazy.add(program, cluster, () => {
-    addUp(cluster, run);
-    addRm(cluster, run);
-    addRolls(cluster, run);
-    cluster
-      .command('rename')
-      .description('give the cluster a name, or another one')
-      .argument('<name>', 'the new name')
-      .action(async (name: string) => {
-        const { runClusterRename } = await import('./rename.ts');
-        await run((context, signal) => runClusterRename(context, name, signal));
-      });
-  });
+    .description('name the cluster, and set up and maintain its machines over ssh')
+    .fillLazily((cluster) => {
+      addUp(cluster, run);
+      addRm(cluster, run);
+      addRolls(cluster, run);
+      cluster
+        .command('rename')
+        .description('give the cluster a name, or another one')
+        .argument('<name>', 'the new name')
+        .action(async (name: string) => {
+          const { runClusterRename } = await import('./rename.ts');
+          await run((context, signal) => runClusterRename(context, name, signal));
+        });
+    });
 }
 
 function packageOption(): Option {
@@ -69,7 +69,7 @@ async function runOverSsh(
   });
 }
 
-function addUp(cluster: Command, run: RunBody): void {
+function addUp(cluster: CliCommand, run: RunBody): void {
   const up = cluster
     .command('up')
     .description('make a cluster of machines, or add machines to one')
@@ -80,15 +80,13 @@ function addUp(cluster: Command, run: RunBody): void {
     )
     .option('--name <name>', "name of a new cluster (default: the context's)")
     .option('--managers <count>', 'number of managers (default: 1; 3 from 3 nodes; 5 from 20)')
-    .option(
+    .repeatableOption(
       '--node-subnet <cidr>',
       'subnet of the addresses that nodes use among themselves (repeatable; default: a private one that all share)',
-      collect,
     )
-    .option(
+    .repeatableOption(
       '--advertise-addr <host=address>',
       'address at which the other nodes reach a host (repeatable; default: one that passes the test)',
-      collect,
     )
     .option('--no-address-test', 'use the addresses without testing them between the hosts')
     .option('--api', 'serve the remote API on port 2376 of all managers, also of later ones')
@@ -99,7 +97,7 @@ function addUp(cluster: Command, run: RunBody): void {
   addLocationOptions(up)
     .option('--plan', 'check the hosts and print the plan, and change nothing')
     .option('--dry-run', 'the same as --plan')
-    .addOption(yesOption())
+    .yesOption()
     .action(async (hosts: string[], own: UpFlags & { readonly package?: readonly string[] }) => {
       const target = cluster.optsWithGlobals<Target>();
       if (target.host !== undefined)
@@ -126,16 +124,14 @@ function currentContext(): string | undefined {
   return name !== defaultContext || hasDaemon ? name : undefined;
 }
 
-function requestOf(cluster: Command, hosts: readonly string[], flags: RollFlags): RollRequest {
+function requestOf(cluster: CliCommand, hosts: readonly string[], flags: RollFlags): RollRequest {
   const { host } = resolveEndpoint(cluster.optsWithGlobals<Target>());
   return { hosts, flags, entry: /^ssh:\/\/([^/]+)/.exec(host)?.[1] };
 }
 
-function addRm(cluster: Command, run: RunBody): void {
+function addRm(cluster: CliCommand, run: RunBody): void {
   cluster
-    .command('rm')
-    .alias('remove')
-    .description(
+    .removeCommand(
       "move a machine's tasks and data away, and take it out of the cluster; it may be dead",
     )
     .argument('<host>', 'ssh destination, host name, address or node id')
@@ -143,7 +139,7 @@ function addRm(cluster: Command, run: RunBody): void {
     .option('--ssh-user <user>', "user for the nodes' addresses (default: that of the context)")
     .option('--timeout <duration>', 'limit of each wait, except for moving data', '10m')
     .option('--plan', 'check the node and print the plan, and change nothing')
-    .addOption(yesOption())
+    .yesOption()
     .action(async (host: string, flags: RollFlags) => {
       const { runClusterRm } = await import('./rm.ts');
       await runOverSsh(run, [], (context, ports, signal) =>
@@ -153,8 +149,8 @@ function addRm(cluster: Command, run: RunBody): void {
 }
 
 /** Adds `upgrade` and `reboot`, which take one node at a time. */
-function addRolls(cluster: Command, run: RunBody): void {
-  const add = (name: string, description: string): Command =>
+function addRolls(cluster: CliCommand, run: RunBody): void {
+  const add = (name: string, description: string): CliCommand =>
     cluster
       .command(name)
       .description(description)
@@ -162,15 +158,15 @@ function addRolls(cluster: Command, run: RunBody): void {
         '[host...]',
         'ssh destinations of nodes that "cluster up" has not recorded (default: their addresses)',
       )
-      .option('--node <node>', 'take only this node (repeatable)', collect)
-      .option('--skip <node>', 'leave this node out (repeatable)', collect)
+      .repeatableOption('--node <node>', 'take only this node (repeatable)')
+      .repeatableOption('--skip <node>', 'leave this node out (repeatable)')
       .option(
         '--ssh-user <user>',
         "user for the nodes' addresses (default: that of the first host or the context)",
       )
       .option('--timeout <duration>', 'limit of each wait for a node or its tasks', '10m')
       .option('--plan', 'check the nodes and print the plan, and change nothing')
-      .addOption(yesOption());
+      .yesOption();
   add('upgrade', 'install this version on the managers and then the workers, one at a time')
     .addOption(packageOption())
     .action(

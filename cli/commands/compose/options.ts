@@ -1,25 +1,22 @@
-import type { Command } from 'commander';
-
 import type { ComposeConfigFlags } from './project.ts';
 import { addRefusals } from './refusal-options.ts';
 import { addProjectVerbs } from './verb-options.ts';
 import { addRunVerb } from './run-options.ts';
-import { choiceOption, collect, type RunBody, type VerbPorts } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 /** Adds the flags that choose a Compose project. Their values are `ComposeOptions`. */
-export function addComposeOptions(command: Command): Command {
+export function addComposeOptions(command: CliCommand): CliCommand {
   return command
-    .option(
+    .repeatableOption(
       '-f, --file <file>',
       'Compose file, or - for standard input; later ones override earlier ones',
-      collect,
     )
     .option(
       '-p, --project-name <name>',
       'name of the project; else that in the file, or the directory',
     )
-    .option('--env-file <file>', 'file of variables to read instead of .env', collect)
-    .option('--profile <name>', 'also enable the services of this profile', collect)
+    .repeatableOption('--env-file <file>', 'file of variables to read instead of .env')
+    .repeatableOption('--profile <name>', 'also enable the services of this profile')
     .option(
       '--project-directory <path>',
       "where relative paths start; else the first file's directory",
@@ -27,9 +24,8 @@ export function addComposeOptions(command: Command): Command {
 }
 
 /** Adds `compose`. Each verb reads the flags of `addComposeOptions` with `compose.opts()`. */
-export function addComposeVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const compose = program.command('compose').description('the verbs of Docker Compose, on a stack');
-  lazy.add(program, compose, () => {
+export function addComposeVerbs(program: CliCommand, run: RunBody): void {
+  program.group('compose', 'the verbs of Docker Compose, on a stack', (compose) => {
     // The -f of `rm -f` is not the project's file.
     addComposeOptions(compose).passThroughOptions();
     addProjectVerbs(compose, run);
@@ -39,13 +35,11 @@ export function addComposeVerbs(program: Command, { run, lazy }: VerbPorts): voi
   });
 }
 
-function addConfigVerb(compose: Command, run: RunBody): void {
+function addConfigVerb(compose: CliCommand, run: RunBody): void {
   compose
     .command('config')
     .description('check a Compose project and print it merged, with its variables filled in')
-    .addOption(
-      choiceOption('--format <format>', 'format of the output (default: yaml)', ['yaml', 'json']),
-    )
+    .choiceOption('--format <format>', 'format of the output (default: yaml)', ['yaml', 'json'])
     .option('-q, --quiet', 'only check')
     .option('--offline', 'do not ask the cluster for stored variables')
     .action(async (flags: ComposeConfigFlags) => {

@@ -1,20 +1,12 @@
-import { type Command, Option } from 'commander';
+import { Option } from 'commander';
 
 import { addLoginOption } from '../stacks/image-options.ts';
 import type { RunFlags } from './run.ts';
-import {
-  acceptOption,
-  choiceOption,
-  collect,
-  noRestoreOption,
-  restoreOption,
-  type RunBody,
-  yesOption,
-} from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 import { runOnProject } from './runner-options.ts';
 
 /** Adds `compose run`. */
-export function addRunVerb(compose: Command, run: RunBody): void {
+export function addRunVerb(compose: CliCommand, run: RunBody): void {
   const command = compose
     .enablePositionalOptions()
     .command('run')
@@ -29,29 +21,25 @@ export function addRunVerb(compose: Command, run: RunBody): void {
     .option('-i, --interactive', 'send standard input to the command (default)')
     .option('--interactive=false', 'do not read standard input')
     .option('--entrypoint <command>', "replace the image's entrypoint")
-    .option('-e, --env <name=value>', 'set a variable; repeatable', collect)
-    .option('-l, --label <name=value>', 'set a label of the container; repeatable', collect)
+    .repeatableOption('-e, --env <name=value>', 'set a variable; repeatable')
+    .repeatableOption('-l, --label <name=value>', 'set a label of the container; repeatable')
     .option('-u, --user <user>', 'run as NAME or UID[:GID]')
     .option('-w, --workdir <directory>', 'run in this directory')
-    .option(
+    .repeatableOption(
       '-v, --volume <mount>',
       'mount a volume, or with :ro a copy of a local path; repeatable',
-      collect,
     )
-    .option('--cap-add <capability>', 'add a Linux capability; repeatable', collect)
-    .option('--cap-drop <capability>', 'drop a Linux capability; repeatable', collect)
+    .repeatableOption('--cap-add <capability>', 'add a Linux capability; repeatable')
+    .repeatableOption('--cap-drop <capability>', 'drop a Linux capability; repeatable')
     .option('--no-deps', 'do not start the services that it depends on')
     .option('--checkpoint', "first copy the stack's volumes, and run nothing if that fails")
     .option('--no-checkpoint', 'take no checkpoint before a job that the service depends on')
     .option('--build', 'build the images even if the cluster has them')
-    .addOption(
-      choiceOption('--pull <policy>', 'look its tag up again', ['always', 'missing', 'policy']),
-    )
+    .choiceOption('--pull <policy>', 'look its tag up again', ['always', 'missing', 'policy'])
     .option('--quiet-pull', 'do not say what it waits for')
-    .addOption(yesOption())
-    .addOption(acceptOption())
-    .addOption(restoreOption())
-    .addOption(noRestoreOption())
+    .yesOption()
+    .acceptOption()
+    .restoreOptions()
     .passThroughOptions()
     .action(async (service: string, words: string[], flags: RunFlags) => {
       const { runOneOff } = await import('./run.ts');

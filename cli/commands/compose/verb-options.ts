@@ -1,16 +1,7 @@
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 
 import type { ComposeOptions } from '../../compose/load/discover.ts';
-import {
-  acceptOption,
-  noRestoreOption,
-  restoreOption,
-  choiceOption,
-  collect,
-  type CommandBody,
-  type RunBody,
-  yesOption,
-} from '../../verbs.ts';
+import { type CliCommand, collect, type CommandBody, type RunBody } from '../../verbs.ts';
 import type { CommandContext } from '../context.ts';
 import type { StackRmFlags } from '../stacks/remove.ts';
 import type { ComposeExecFlags } from './containers.ts';
@@ -27,10 +18,10 @@ type Verb<Args> = (context: CommandContext, args: Args, signal: AbortSignal) => 
 
 /** Runs verbs on the project that the flags of `compose` choose. */
 class Runner {
-  readonly #compose: Command;
+  readonly #compose: CliCommand;
   readonly #run: RunBody;
 
-  constructor(compose: Command, run: RunBody) {
+  constructor(compose: CliCommand, run: RunBody) {
     this.#compose = compose;
     this.#run = run;
   }
@@ -55,7 +46,7 @@ class Runner {
 }
 
 /** Adds the verbs that act on a stack. */
-export function addProjectVerbs(compose: Command, run: RunBody): void {
+export function addProjectVerbs(compose: CliCommand, run: RunBody): void {
   const runner = new Runner(compose, run);
   addUpAndDown(compose, runner);
   addLifecycle(compose, runner);
@@ -64,7 +55,7 @@ export function addProjectVerbs(compose: Command, run: RunBody): void {
   addImageVerbs(compose, runner);
 }
 
-function verbOn(compose: Command, name: string, description: string): Command {
+function verbOn(compose: CliCommand, name: string, description: string): CliCommand {
   return compose
     .command(name)
     .description(description)
@@ -76,7 +67,7 @@ function always(flags: string, what: string): Option {
   return new Option(flags, `accepted for Compose's sake: ${what}`);
 }
 
-function addUpAndDown(compose: Command, runner: Runner): void {
+function addUpAndDown(compose: CliCommand, runner: Runner): void {
   addImageOptions(
     verbOn(
       compose,
@@ -88,21 +79,18 @@ function addUpAndDown(compose: Command, runner: Runner): void {
     .option('--wait', 'the same as --detach')
     .option('--wait-timeout <seconds>', 'fail the release after this time (default 600)')
     .option('--no-deps', 'leave out the dependencies of the named services')
-    .addOption(
-      choiceOption('--pull <policy>', 'with always, look every tag up again', [
-        'always',
-        'missing',
-        'policy',
-      ]),
-    )
+    .choiceOption('--pull <policy>', 'with always, look every tag up again', [
+      'always',
+      'missing',
+      'policy',
+    ])
     .option('--force-recreate', 'also replace the tasks of unchanged services')
     .option('--remove-orphans', 'remove the services that the project no longer has')
     .option('--dry-run', 'print the plan and change nothing')
     .option('--timestamps', 'print the time of each log line')
-    .addOption(yesOption())
-    .addOption(acceptOption())
-    .addOption(restoreOption())
-    .addOption(noRestoreOption())
+    .yesOption()
+    .acceptOption()
+    .restoreOptions()
     .addOption(always('--quiet-pull', 'pulls print no progress'))
     .addOption(always('--no-color', 'Shoal adds no colours'))
     .action(async (services: string[], flags: UpFlags) => {
@@ -117,14 +105,14 @@ function addUpAndDown(compose: Command, runner: Runner): void {
       '-v, --volumes',
       'also delete its logs and its named and anonymous volumes, but no data of a path',
     )
-    .addOption(yesOption())
+    .yesOption()
     .addOption(always('--remove-orphans', 'they go with the stack'))
     .action(async (services: string[], flags: StackRmFlags & StopFlags) => {
       await runner.change((await import('./down.ts')).runComposeDown, { services, flags });
     });
 }
 
-function addLifecycle(compose: Command, runner: Runner): void {
+function addLifecycle(compose: CliCommand, runner: Runner): void {
   verbOn(compose, 'stop', 'stop containers, and keep them for start, restart or up')
     .addOption(timeoutOption())
     .action(async (services: string[], flags: StopFlags) => {
@@ -154,7 +142,7 @@ function parseSeconds(text: string): number {
   throw new InvalidArgumentError('It must be a number of seconds, from 0 to 999999.');
 }
 
-function addLists(compose: Command, runner: Runner, run: RunBody): void {
+function addLists(compose: CliCommand, runner: Runner, run: RunBody): void {
   const format = 'print with a Go template, "table TEMPLATE" or "json"';
   verbOn(compose, 'ps', "list the stack's replicas")
     .option('-a, --all', 'also those that have exited or are stopped')
@@ -198,7 +186,7 @@ function addLists(compose: Command, runner: Runner, run: RunBody): void {
     });
 }
 
-function addContainerVerbs(compose: Command, runner: Runner): void {
+function addContainerVerbs(compose: CliCommand, runner: Runner): void {
   compose
     .command('exec')
     .description("run a command in a service's container; exits with the command's code")
@@ -212,7 +200,7 @@ function addContainerVerbs(compose: Command, runner: Runner): void {
     .option('--index <number>', 'the replica; else the first that runs')
     .option('-u, --user <user>', 'run as NAME or UID[:GID]')
     .option('-w, --workdir <directory>', 'run in this directory')
-    .option('-e, --env <name=value>', 'set a variable; repeatable', collect)
+    .repeatableOption('-e, --env <name=value>', 'set a variable; repeatable')
     .passThroughOptions()
     .action(async (service: string, words: string[], flags: ComposeExecFlags) => {
       const command = words[0] === '--' ? words.slice(1) : words;
@@ -245,7 +233,7 @@ function addContainerVerbs(compose: Command, runner: Runner): void {
     });
 }
 
-function addImageVerbs(compose: Command, runner: Runner): void {
+function addImageVerbs(compose: CliCommand, runner: Runner): void {
   verbOn(compose, 'pull', 'make the next up run the newest image of each tag')
     .option('--include-deps', 'also for the dependencies of the named services')
     .option('--ignore-pull-failures', 'succeed although a registry lacks an image')

@@ -1,18 +1,13 @@
-import type { Command } from 'commander';
-
-import { jsonOption, type RunBody, type VerbPorts } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 import type { OutputFlags } from '../context.ts';
 import type { OffFlags } from './encryption.ts';
 
 /** Adds `encryption`. */
-export function addEncryptionVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const group = program.command('encryption').description('encrypt all traffic between nodes');
-  lazy.add(program, group, () => {
-    addVerbs(group, run);
-  });
+export function addEncryptionVerbs(program: CliCommand, run: RunBody): void {
+  program.group('encryption', 'encrypt all traffic between nodes', (group) => addVerbs(group, run));
 }
 
-function addVerbs(group: Command, run: RunBody): void {
+function addVerbs(group: CliCommand, run: RunBody): void {
   group
     .command('on')
     .description('test every WireGuard tunnel, then encrypt; no task restarts')
@@ -32,7 +27,7 @@ function addVerbs(group: Command, run: RunBody): void {
   group
     .command('status')
     .description('show whether each node encrypts')
-    .addOption(jsonOption())
+    .jsonOption()
     .action(async (flags: OutputFlags) => {
       const { runEncryptionStatus } = await import('./encryption.ts');
       await run((context, signal) => runEncryptionStatus(context, flags, signal));

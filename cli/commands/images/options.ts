@@ -1,12 +1,10 @@
-import type { Command } from 'commander';
-
 import type { OutputFlags } from '../context.ts';
 import type { PushFlags } from './images.ts';
 import type { LoginFlags } from './registries.ts';
-import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from '../../verbs.ts';
+import { type CliCommand, removeAction, type RunBody } from '../../verbs.ts';
 
 /** Adds `push`, `image` and `registry`. */
-export function addImageVerbs(program: Command, { run, lazy }: VerbPorts): void {
+export function addImageVerbs(program: CliCommand, run: RunBody): void {
   program
     .command('push')
     .description(
@@ -23,39 +21,27 @@ export function addImageVerbs(program: Command, { run, lazy }: VerbPorts): void 
         runPush(context, { images, flags, docker: dockerHost() }, signal),
       );
     });
-  const image = program.command('image').description('manage pushed images');
-  lazy.add(program, image, () => {
-    addPushedVerbs(image, run);
-  });
-  const registry = program.command('registry').description("manage the cluster's registry logins");
-  lazy.add(program, registry, () => {
-    addRegistryVerbs(registry, run);
-  });
+  program.group('image', 'manage pushed images', (image) => addPushedVerbs(image, run));
+  program.group('registry', "manage the cluster's registry logins", (registry) =>
+    addRegistryVerbs(registry, run),
+  );
 }
 
-function addPushedVerbs(group: Command, run: RunBody): void {
+function addPushedVerbs(group: CliCommand, run: RunBody): void {
   group
-    .command('ls')
-    .alias('list')
-    .description('list pushed images and the nodes that hold them')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listCommand('list pushed images and the nodes that hold them')
+    .listOptions()
     .action(async (flags: OutputFlags) => {
       const { runImageLs } = await import('./images.ts');
       await run((context, signal) => runImageLs(context, flags, signal));
     });
   group
-    .command('rm')
-    .alias('remove')
-    .description('remove pushed tags, and their copies on the nodes')
+    .removeCommand('remove pushed tags, and their copies on the nodes')
     .argument('<tag...>', 'NAME or NAME:TAG')
-    .action(async (refs: string[]) => {
-      const { runRemove } = await import('../remove.ts');
-      await run((context, signal) => runRemove(context, { path: '/shoal/images', refs }, signal));
-    });
+    .action(removeAction('/shoal/images', run));
 }
 
-function addRegistryVerbs(group: Command, run: RunBody): void {
+function addRegistryVerbs(group: CliCommand, run: RunBody): void {
   group
     .command('login')
     .description('store a login for every pull from a registry')
@@ -70,18 +56,10 @@ function addRegistryVerbs(group: Command, run: RunBody): void {
     .command('logout')
     .description('remove the logins of registries')
     .argument('<registry...>', 'host names')
-    .action(async (refs: string[]) => {
-      const { runRemove } = await import('../remove.ts');
-      await run((context, signal) =>
-        runRemove(context, { path: '/shoal/registries', refs }, signal),
-      );
-    });
+    .action(removeAction('/shoal/registries', run));
   group
-    .command('ls')
-    .alias('list')
-    .description('list logins, without their passwords')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listCommand('list logins, without their passwords')
+    .listOptions()
     .action(async (flags: OutputFlags) => {
       const { runRegistryLs } = await import('./registries.ts');
       await run((context, signal) => runRegistryLs(context, flags, signal));

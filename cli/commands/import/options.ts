@@ -1,12 +1,9 @@
-import type { Command } from 'commander';
-
 import type { ImportFlags } from './import-swarm.ts';
-import { yesOption, type VerbPorts } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 /** Adds `import`. */
-export function addImportVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const group = program.command('import').description('take over from another orchestrator');
-  lazy.add(program, group, () => {
+export function addImportVerbs(program: CliCommand, run: RunBody): void {
+  program.group('import', 'take over from another orchestrator', (group) => {
     group
       .command('swarm')
       .description('move stacks with their data from the Docker swarm that "docker" talks to')
@@ -17,7 +14,7 @@ export function addImportVerbs(program: Command, { run, lazy }: VerbPorts): void
       .option('--plan', 'only list what would happen, and what cannot be carried over')
       .option('--hand-back', 'return the stacks to the swarm')
       .option('--timeout <duration>', 'hand a stack back if it is not up in this time (default 5m)')
-      .addOption(yesOption())
+      .yesOption()
       .action(async (names: string[], flags: ImportFlags) => {
         const { runImportSwarm } = await import('./import-swarm.ts');
         const { dockerHost } = await import('../../platform/docker-host.ts');

@@ -1,24 +1,16 @@
-import type { Command } from 'commander';
-
 import type { OutputFlags } from '../context.ts';
 import type { JobRunFlags } from './jobs.ts';
-import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 /** Adds the verbs about jobs. `service create`, `service update` and `service rm` manage the jobs themselves. */
-export function addJobVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const job = program.command('job').description('list jobs, run them and show their runs');
-  lazy.add(program, job, () => {
-    addVerbs(job, run);
-  });
+export function addJobVerbs(program: CliCommand, run: RunBody): void {
+  program.group('job', 'list jobs, run them and show their runs', (job) => addVerbs(job, run));
 }
 
-function addVerbs(job: Command, run: RunBody): void {
+function addVerbs(job: CliCommand, run: RunBody): void {
   job
-    .command('ls')
-    .alias('list')
-    .description('list jobs with their schedule and last run')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listCommand('list jobs with their schedule and last run')
+    .listOptions()
     .action(async (flags: OutputFlags) => {
       const { runJobLs } = await import('./jobs.ts');
       await run((context, signal) => runJobLs(context, flags, signal));
@@ -30,7 +22,7 @@ function addVerbs(job: Command, run: RunBody): void {
     .option('--replace', 'stop the runs that are still active')
     .option('-d, --detach', 'do not wait')
     .option('-q, --quiet', 'wait without showing progress')
-    .addOption(jsonOption('print the verdict as a line of JSON'))
+    .jsonOption('print the verdict as a line of JSON')
     .action(async (ref: string, flags: JobRunFlags) => {
       const { runJobRun } = await import('./jobs.ts');
       await run((context, signal) => runJobRun(context, { ref, flags }, signal));
@@ -47,8 +39,7 @@ function addVerbs(job: Command, run: RunBody): void {
     .command('history')
     .description('list the last runs of a job, newest first')
     .argument('<service>', 'name or id of the job')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listOptions()
     .action(async (ref: string, flags: OutputFlags) => {
       const { runJobHistory } = await import('./jobs.ts');
       await run((context, signal) => runJobHistory(context, { ref, flags }, signal));

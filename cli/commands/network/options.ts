@@ -1,23 +1,11 @@
-import type { Command } from 'commander';
-
 import type { InspectFlags } from '../inspect.ts';
 import type { NetworkLsFlags, NetworkPruneFlags } from './networks.ts';
 import type { NetworkFlags } from '../service/spec/network-spec.ts';
-import {
-  addRemoveVerb,
-  choiceOption,
-  collect,
-  inspectFormatOption,
-  jsonOption,
-  listFormatOption,
-  type RunBody,
-  type VerbPorts,
-} from '../../verbs.ts';
+import { addRemoveVerb, type CliCommand, type RunBody } from '../../verbs.ts';
 
 /** Adds the verbs about networks. */
-export function addNetworkVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const network = program.command('network').description('manage networks');
-  lazy.add(program, network, () => {
+export function addNetworkVerbs(program: CliCommand, run: RunBody): void {
+  program.group('network', 'manage networks', (network) => {
     addCreate(network, run);
     addReaders(network, run);
     addRemoveVerb(network, '/networks', run);
@@ -25,22 +13,19 @@ export function addNetworkVerbs(program: Command, { run, lazy }: VerbPorts): voi
   });
 }
 
-function addCreate(network: Command, run: RunBody): void {
+function addCreate(network: CliCommand, run: RunBody): void {
   network
     .command('create')
     .description('create a network')
     .argument('<name>', 'name of the network')
     .option('-d, --driver <driver>', 'network driver', 'overlay')
-    .addOption(
-      choiceOption('--scope <scope>', 'swarm lets services use a local driver', ['swarm', 'local']),
-    )
-    .option('--subnet <cidr>', 'such as 10.20.0.0/24 (default: from the address pool)', collect)
-    .option('--gateway <address>', 'gateway inside --subnet (default: its first address)', collect)
-    .option('--label <key=value>', 'label of the network (repeatable)', collect)
-    .option(
+    .choiceOption('--scope <scope>', 'swarm lets services use a local driver', ['swarm', 'local'])
+    .repeatableOption('--subnet <cidr>', 'such as 10.20.0.0/24 (default: from the address pool)')
+    .repeatableOption('--gateway <address>', 'gateway inside --subnet (default: its first address)')
+    .repeatableOption('--label <key=value>', 'label of the network (repeatable)')
+    .repeatableOption(
       '-o, --opt <key=value>',
       'option of the driver, such as encrypted (repeatable)',
-      collect,
     )
     .option('--internal', 'allow no traffic to or from outside the network')
     .option('--attachable', 'let standalone containers connect')
@@ -51,20 +36,16 @@ function addCreate(network: Command, run: RunBody): void {
     });
 }
 
-function addReaders(network: Command, run: RunBody): void {
+function addReaders(network: CliCommand, run: RunBody): void {
   network
-    .command('ls')
-    .alias('list')
-    .description('list the networks of the swarm and of this node')
-    .option(
+    .listCommand('list the networks of the swarm and of this node')
+    .repeatableOption(
       '-f, --filter <key=value>',
       'filter by id, name, label, driver, scope or type (repeatable)',
-      collect,
     )
     .option('-q, --quiet', 'print ids only')
     .option('--no-trunc', 'print ids whole')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listOptions()
     .action(async (flags: NetworkLsFlags) => {
       const { runNetworkLs } = await import('./networks.ts');
       await run((context, signal) => runNetworkLs(context, flags, signal));
@@ -73,20 +54,19 @@ function addReaders(network: Command, run: RunBody): void {
     .command('inspect')
     .description('show networks as JSON')
     .argument('<network...>', 'names or ids')
-    .addOption(jsonOption('print JSON, which is the default'))
-    .addOption(inspectFormatOption())
+    .inspectOptions('print JSON, which is the default')
     .action(async (refs: string[], flags: InspectFlags) => {
       const { runNetworkInspect } = await import('./networks.ts');
       await run((context, signal) => runNetworkInspect(context, { refs, flags }, signal));
     });
 }
 
-function addPrune(network: Command, run: RunBody): void {
+function addPrune(network: CliCommand, run: RunBody): void {
   network
     .command('prune')
     .description('remove the networks that no service or container uses')
     .option('-f, --force', 'do not ask for confirmation')
-    .option('--filter <key=value>', 'filter by label or until (repeatable)', collect)
+    .repeatableOption('--filter <key=value>', 'filter by label or until (repeatable)')
     .action(async (flags: NetworkPruneFlags) => {
       const { runNetworkPrune } = await import('./networks.ts');
       await run((context, signal) => runNetworkPrune(context, flags, signal));

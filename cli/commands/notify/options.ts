@@ -1,41 +1,31 @@
-import { Option, type Command } from 'commander';
+import { Option } from 'commander';
 
 import { notifierEvents, notifierTypes } from '../../../proto/http/notifiers.ts';
 import type { OutputFlags } from '../context.ts';
 import type { NotifyFlags, UpdateFlags } from './notifiers.ts';
-import {
-  collect,
-  jsonOption,
-  listFormatOption,
-  type RunBody,
-  type VerbPorts,
-} from '../../verbs.ts';
+import { type CliCommand, removeAction, type RunBody } from '../../verbs.ts';
 
 /** Adds `notify`. */
-export function addNotifyVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const group = program
-    .command('notify')
-    .description('send problems and releases by webhook or e-mail');
-  lazy.add(program, group, () => {
-    addVerbs(group, run);
-  });
+export function addNotifyVerbs(program: CliCommand, run: RunBody): void {
+  program.group('notify', 'send problems and releases by webhook or e-mail', (group) =>
+    addVerbs(group, run),
+  );
 }
 
-function withSettings(command: Command): Command {
+function withSettings(command: CliCommand): CliCommand {
   return command
     .option('--url-file <file>', 'read the URL from a file, or from standard input for -')
     .option('--from <address>', 'sender, for the type email')
-    .option('--to <address>', 'recipient, for the type email', collect)
+    .repeatableOption('--to <address>', 'recipient, for the type email')
     .option('--hold <duration>', 'how long a problem must last, or stay away; 1m by default')
-    .option('--events <kinds>', `send only these: ${notifierEvents.join(', ')}, or all`, collect)
-    .option(
+    .repeatableOption('--events <kinds>', `send only these: ${notifierEvents.join(', ')}, or all`)
+    .repeatableOption(
       '--stack <name>',
       'send only the events of this stack, or of a prefix like pr-*',
-      collect,
     );
 }
 
-function addVerbs(group: Command, run: RunBody): void {
+function addVerbs(group: CliCommand, run: RunBody): void {
   const add = group
     .command('add')
     .description('add a webhook, a mail server, or a heartbeat URL that is called every minute')
@@ -60,26 +50,16 @@ function addVerbs(group: Command, run: RunBody): void {
       await run((context, signal) => runNotifyUpdate(context, { name, url, flags }, signal));
     });
   group
-    .command('ls')
-    .alias('list')
-    .description('list notifiers, with only the scheme and host of their URLs')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listCommand('list notifiers, with only the scheme and host of their URLs')
+    .listOptions()
     .action(async (flags: OutputFlags) => {
       const { runNotifyLs } = await import('./notifiers.ts');
       await run((context, signal) => runNotifyLs(context, flags, signal));
     });
   group
-    .command('rm')
-    .alias('remove')
-    .description('remove notifiers, with the messages that wait for them')
+    .removeCommand('remove notifiers, with the messages that wait for them')
     .argument('<notifier...>', 'names')
-    .action(async (refs: string[]) => {
-      const { runRemove } = await import('../remove.ts');
-      await run((context, signal) =>
-        runRemove(context, { path: '/shoal/notifiers', refs }, signal),
-      );
-    });
+    .action(removeAction('/shoal/notifiers', run));
   group
     .command('test')
     .description('have the leader send a test message, and wait for the result')

@@ -1,7 +1,5 @@
-import type { Command } from 'commander';
-
 import type { OutputFlags } from '../context.ts';
-import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 const changes = [
   ['accept', 'hide risks from status and the dashboard'],
@@ -9,20 +7,16 @@ const changes = [
 ] as const;
 
 /** Adds `risk`. */
-export function addRiskVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const group = program.command('risk').description('list and accept what a failure would cost');
-  lazy.add(program, group, () => {
-    addVerbs(group, run);
-  });
+export function addRiskVerbs(program: CliCommand, run: RunBody): void {
+  program.group('risk', 'list and accept what a failure would cost', (group) =>
+    addVerbs(group, run),
+  );
 }
 
-function addVerbs(group: Command, run: RunBody): void {
+function addVerbs(group: CliCommand, run: RunBody): void {
   group
-    .command('ls')
-    .alias('list')
-    .description('list all risks with their remedies, the accepted ones included')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listCommand('list all risks with their remedies, the accepted ones included')
+    .listOptions()
     .action(async (flags: OutputFlags) => {
       const { runRiskLs } = await import('./risks.ts');
       await run((context, signal) => runRiskLs(context, flags, signal));

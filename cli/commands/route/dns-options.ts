@@ -1,11 +1,9 @@
-import type { Command } from 'commander';
-
-import { collect, jsonOption, listFormatOption, type RunBody } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 import type { OutputFlags } from '../context.ts';
 import type { DnsSetFlags } from './dns.ts';
 
 /** Adds `route dns` and its verbs. */
-export function addDnsVerbs(route: Command, run: RunBody): void {
+export function addDnsVerbs(route: CliCommand, run: RunBody): void {
   const dns = route
     .command('dns')
     .description('manage the DNS providers that get certificates for wildcards and private hosts');
@@ -15,26 +13,21 @@ export function addDnsVerbs(route: Command, run: RunBody): void {
     .argument('<zone>', 'a domain such as example.com, which includes all names below it')
     .requiredOption('--provider <code>', "lego's code of the provider, such as rfc2136")
     .requiredOption('--env-file <file>', 'the credentials as NAME=VALUE lines; - is standard input')
-    .option('--resolvers <list>', 'addresses of DNS servers that see the public zone', collect)
+    .repeatableOption('--resolvers <list>', 'addresses of DNS servers that see the public zone')
     .option('--propagation-wait <duration>', "wait instead of checking the zone's name servers")
     .action(async (zone: string, flags: DnsSetFlags) => {
       const { runDnsSet } = await import('./dns.ts');
       await run((context, signal) => runDnsSet(context, { zone, flags }, signal));
     });
   dns
-    .command('ls')
-    .alias('list')
-    .description('list the zones and their providers, without the credentials')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listCommand('list the zones and their providers, without the credentials')
+    .listOptions()
     .action(async (flags: OutputFlags) => {
       const { runDnsLs } = await import('./dns.ts');
       await run((context, signal) => runDnsLs(context, flags, signal));
     });
   dns
-    .command('rm')
-    .alias('remove')
-    .description("remove a zone's provider and its credentials")
+    .removeCommand("remove a zone's provider and its credentials")
     .argument('<zone>', 'the name of the zone')
     .action(async (zone: string) => {
       const { runDnsRm } = await import('./dns.ts');

@@ -1,40 +1,27 @@
-import type { Command } from 'commander';
-
 import type { OutputFlags } from '../context.ts';
 import type { InspectFlags } from '../inspect.ts';
 import { addDnsVerbs } from './dns-options.ts';
 import type { RouteConfigFlags } from './routes.ts';
-import {
-  choiceOption,
-  collect,
-  inspectFormatOption,
-  jsonOption,
-  listFormatOption,
-  type RunBody,
-  type VerbPorts,
-} from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 /** Adds the verbs about HTTP routes. The `shoal.http.*` labels of a service create and change the routes themselves. */
-export function addRouteVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const route = program.command('route').description('show HTTP routes and change their settings');
-  route.addHelpText(
-    'after',
-    '\nA load balancer can check each node with GET /.well-known/shoal/health on the\nroute ports: 200 means that the node should get clients, and 503 says why not.',
-  );
-  lazy.add(program, route, () => {
-    addVerbs(route, run);
-    addSettingsVerbs(route, run);
-    addDnsVerbs(route, run);
-  });
+export function addRouteVerbs(program: CliCommand, run: RunBody): void {
+  program
+    .group('route', 'show HTTP routes and change their settings', (route) => {
+      addVerbs(route, run);
+      addSettingsVerbs(route, run);
+      addDnsVerbs(route, run);
+    })
+    .addHelpText(
+      'after',
+      '\nA load balancer can check each node with GET /.well-known/shoal/health on the\nroute ports: 200 means that the node should get clients, and 503 says why not.',
+    );
 }
 
-function addVerbs(route: Command, run: RunBody): void {
+function addVerbs(route: CliCommand, run: RunBody): void {
   route
-    .command('ls')
-    .alias('list')
-    .description('list the routes with their healthy tasks')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listCommand('list the routes with their healthy tasks')
+    .listOptions()
     .action(async (flags: OutputFlags) => {
       const { runRouteLs } = await import('./routes.ts');
       await run((context, signal) => runRouteLs(context, flags, signal));
@@ -44,15 +31,14 @@ function addVerbs(route: Command, run: RunBody): void {
     .description('show routes with their requests, errors and latency, summed over the nodes')
     .argument('<service...>', 'names or ids of the services')
     .option('--pretty', 'print text for people')
-    .addOption(jsonOption())
-    .addOption(inspectFormatOption())
+    .inspectOptions()
     .action(async (refs: string[], flags: InspectFlags) => {
       const { runRouteInspect } = await import('./routes.ts');
       await run((context, signal) => runRouteInspect(context, { refs, flags }, signal));
     });
 }
 
-function addSettingsVerbs(route: Command, run: RunBody): void {
+function addSettingsVerbs(route: CliCommand, run: RunBody): void {
   route
     .command('ca')
     .description('print the root certificate of the internal CA, for clients to trust')
@@ -65,31 +51,27 @@ function addSettingsVerbs(route: Command, run: RunBody): void {
     .description('show the settings of all routes, or change those that are given')
     .option('--http-port <port>', 'the port for HTTP on every node (initially 80)')
     .option('--https-port <port>', 'the port for HTTPS on every node (initially 443)')
-    .option(
+    .repeatableOption(
       '--trusted-proxies <list>',
       'addresses, CIDR ranges or service:NAME whose forwarding headers are believed, or "none"; replaces the list',
-      collect,
     )
-    .option(
+    .repeatableOption(
       '--proxy-protocol-from <list>',
       'addresses or CIDR ranges of load balancers that send the PROXY protocol, or "none"; replaces the list',
-      collect,
     )
     .option(
       '--client-connections <count>',
       'the connections, and the requests in flight, of one client on a node; "auto" limits a client only when the proxy is nearly full (initially auto)',
     )
-    .addOption(choiceOption('--access-log <state>', 'log every request on its node', ['on', 'off']))
+    .choiceOption('--access-log <state>', 'log every request on its node', ['on', 'off'])
     .option(
       '--acme-directory <url>',
       'order certificates from this ACME CA and accept its terms, or "none"',
     )
-    .addOption(
-      choiceOption(
-        '--acme-accept-terms <state>',
-        "without a directory, order from Let's Encrypt and accept its terms",
-        ['on', 'off'],
-      ),
+    .choiceOption(
+      '--acme-accept-terms <state>',
+      "without a directory, order from Let's Encrypt and accept its terms",
+      ['on', 'off'],
     )
     .option('--acme-contact <address>', 'the e-mail address of the ACME account, or "none"')
     .option(
@@ -97,7 +79,7 @@ function addSettingsVerbs(route: Command, run: RunBody): void {
       'PEM roots to trust for the ACME directory instead of the public ones, or "none"',
     )
     .option('--acme-retry', 'repeat failed orders now')
-    .addOption(jsonOption())
+    .jsonOption()
     .action(async (flags: RouteConfigFlags) => {
       const { runRouteConfig } = await import('./routes.ts');
       await run((context, signal) => runRouteConfig(context, flags, signal));

@@ -1,24 +1,13 @@
-import type { Command } from 'commander';
-
 import type { DataCreateFlags } from './data-objects.ts';
 import type { InspectFlags } from '../inspect.ts';
 import type { ListFlags } from '../service/ls.ts';
 import { type DataKind, dataKinds } from './render/data-kinds.ts';
-import {
-  addRemoveVerb,
-  collect,
-  inspectFormatOption,
-  jsonOption,
-  listFormatOption,
-  type RunBody,
-  type VerbPorts,
-} from '../../verbs.ts';
+import { addRemoveVerb, type CliCommand, type RunBody } from '../../verbs.ts';
 
 /** Adds the verbs about secrets and configs. */
-export function addDataVerbs(program: Command, { run, lazy }: VerbPorts): void {
+export function addDataVerbs(program: CliCommand, run: RunBody): void {
   for (const kind of Object.values(dataKinds)) {
-    const group = program.command(kind.noun).description(`manage ${kind.noun}s`);
-    lazy.add(program, group, () => {
+    program.group(kind.noun, `manage ${kind.noun}s`, (group) => {
       addCreate(group, kind, run);
       addList(group, kind, run);
       addInspect(group, kind, run);
@@ -27,17 +16,17 @@ export function addDataVerbs(program: Command, { run, lazy }: VerbPorts): void {
   }
 }
 
-function addCreate(group: Command, kind: DataKind, run: RunBody): void {
+function addCreate(group: CliCommand, kind: DataKind, run: RunBody): void {
   group
     .command('create')
     .description(`create a ${kind.noun} from the unchanged bytes of a file`)
     .argument('<name>', `name of the ${kind.noun}`)
     .argument('<file>', 'path of the file, or - for standard input')
-    .option('-l, --label <key=value>', `label of the ${kind.noun} (repeatable)`, collect)
+    .repeatableOption('-l, --label <key=value>', `label of the ${kind.noun} (repeatable)`)
     .option('--template-driver <name>', 'expand the data for each task; the only driver is golang')
     // Commander would print the extra words, which may be a secret typed by mistake.
     .allowExcessArguments()
-    .action(async (name: string, file: string, flags: DataCreateFlags, command: Command) => {
+    .action(async (name: string, file: string, flags: DataCreateFlags, command: CliCommand) => {
       if (command.args.length > 2)
         command.error('error: too many arguments; give a name and a file');
       const { runDataCreate } = await import('./data-objects.ts');
@@ -45,30 +34,26 @@ function addCreate(group: Command, kind: DataKind, run: RunBody): void {
     });
 }
 
-function addList(group: Command, kind: DataKind, run: RunBody): void {
+function addList(group: CliCommand, kind: DataKind, run: RunBody): void {
   group
-    .command('ls')
-    .alias('list')
-    .description(`list ${kind.noun}s`)
-    .option('-f, --filter <key=value>', 'filter by id, name or label (repeatable)', collect)
+    .listCommand(`list ${kind.noun}s`)
+    .repeatableOption('-f, --filter <key=value>', 'filter by id, name or label (repeatable)')
     .option('-q, --quiet', 'print ids only')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listOptions()
     .action(async (flags: ListFlags) => {
       const { runDataLs } = await import('./data-objects.ts');
       await run((context, signal) => runDataLs(context, { kind, flags }, signal));
     });
 }
 
-function addInspect(group: Command, kind: DataKind, run: RunBody): void {
+function addInspect(group: CliCommand, kind: DataKind, run: RunBody): void {
   const data = kind.noun === 'secret' ? 'without' : 'with';
   group
     .command('inspect')
     .description(`show ${kind.noun}s ${data} their data, as JSON unless --pretty`)
     .argument(`<${kind.noun}...>`, 'names or ids')
     .option('--pretty', 'print human-readable text')
-    .addOption(jsonOption('print JSON, which is the default'))
-    .addOption(inspectFormatOption())
+    .inspectOptions('print JSON, which is the default')
     .action(async (refs: string[], flags: InspectFlags) => {
       const { runDataInspect } = await import('./data-objects.ts');
       await run((context, signal) => runDataInspect(context, { kind, refs, flags }, signal));

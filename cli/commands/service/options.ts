@@ -1,5 +1,3 @@
-import type { Command } from 'commander';
-
 import type { InspectFlags } from '../inspect.ts';
 import type { ServiceCreateFlags } from './create.ts';
 import type { ServiceLogsFlags } from '../logs/logs.ts';
@@ -13,26 +11,16 @@ import {
   addUpdateOptions,
   addWaitOptions,
 } from './spec-options.ts';
-import {
-  acceptOption,
-  addRemoveVerb,
-  collect,
-  inspectFormatOption,
-  jsonOption,
-  listFormatOption,
-  type RunBody,
-  type VerbPorts,
-} from '../../verbs.ts';
+import { addRemoveVerb, type CliCommand, type RunBody } from '../../verbs.ts';
 
 /** Adds the verbs about services. */
-export function addServiceVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const service = program.command('service').description('manage services');
-  lazy.add(program, service, () => {
-    addCreate(service, { run, lazy });
+export function addServiceVerbs(program: CliCommand, run: RunBody): void {
+  program.group('service', 'manage services', (service) => {
+    addCreate(service, run);
     addLists(service, run);
     addInspect(service, run);
     addLogs(service, run);
-    addUpdate(service, { run, lazy });
+    addUpdate(service, run);
     addPromote(service, run);
     addRollback(service, run);
     addScale(service, run);
@@ -40,7 +28,7 @@ export function addServiceVerbs(program: Command, { run, lazy }: VerbPorts): voi
   });
 }
 
-function addCreate(service: Command, { run, lazy }: VerbPorts): void {
+function addCreate(service: CliCommand, run: RunBody): void {
   const create = service
     .command('create')
     .description('create a service and wait until its tasks run')
@@ -48,24 +36,19 @@ function addCreate(service: Command, { run, lazy }: VerbPorts): void {
     .argument('<image>', 'image of the containers, such as nginx:1.27')
     .argument('[command...]', 'arguments for the entry point of the image');
   addWaitOptions(create);
-  lazy.add(service, create, () => {
-    addCreateOptions(create);
-  });
+  create.fillLazily(addCreateOptions);
   create.action(async (image: string, args: string[], flags: ServiceCreateFlags) => {
     const { runServiceCreate } = await import('./create.ts');
     await run((context, signal) => runServiceCreate(context, { image, args, flags }, signal));
   });
 }
 
-function addLists(service: Command, run: RunBody): void {
+function addLists(service: CliCommand, run: RunBody): void {
   service
-    .command('ls')
-    .alias('list')
-    .description('list services')
-    .option('-f, --filter <key=value>', 'filter the list (repeatable)', collect)
+    .listCommand('list services')
+    .repeatableOption('-f, --filter <key=value>', 'filter the list (repeatable)')
     .option('-q, --quiet', 'print ids only')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listOptions()
     .action(async (flags: ListFlags) => {
       const { runServiceLs } = await import('./ls.ts');
       await run((context, signal) => runServiceLs(context, flags, signal));
@@ -74,32 +57,27 @@ function addLists(service: Command, run: RunBody): void {
     .command('ps')
     .description('list the tasks of services')
     .argument('<service...>', 'names or ids')
-    .option('-f, --filter <key=value>', 'filter the list (repeatable)', collect)
-    .option('-q, --quiet', 'print ids only')
-    .option('--no-trunc', 'do not truncate ids, images and errors')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .taskListOptions()
     .action(async (services: string[], flags: ServicePsFlags) => {
       const { runServicePs } = await import('./ps.ts');
       await run((context, signal) => runServicePs(context, { services, flags }, signal));
     });
 }
 
-function addInspect(service: Command, run: RunBody): void {
+function addInspect(service: CliCommand, run: RunBody): void {
   service
     .command('inspect')
     .description('show the details of services, as JSON unless --pretty')
     .argument('<service...>', 'names or ids')
     .option('--pretty', 'print human-readable text')
-    .addOption(jsonOption('print JSON, which is the default'))
-    .addOption(inspectFormatOption())
+    .inspectOptions('print JSON, which is the default')
     .action(async (services: string[], flags: InspectFlags) => {
       const { runServiceInspect } = await import('./inspect.ts');
       await run((context, signal) => runServiceInspect(context, { services, flags }, signal));
     });
 }
 
-function addLogs(service: Command, run: RunBody): void {
+function addLogs(service: CliCommand, run: RunBody): void {
   addLogOptions(service.command('logs'))
     .description('show the logs of a service or task')
     .argument('<service|task>', 'name or id')
@@ -109,34 +87,32 @@ function addLogs(service: Command, run: RunBody): void {
     });
 }
 
-function addUpdate(service: Command, { run, lazy }: VerbPorts): void {
+function addUpdate(service: CliCommand, run: RunBody): void {
   const update = service
     .command('update')
     .description('change a service and wait until it has converged')
     .argument('<service>', 'name or id');
-  addWaitOptions(update.addOption(acceptOption()));
-  lazy.add(service, update, () => {
-    addUpdateOptions(update);
-  });
+  addWaitOptions(update.acceptOption());
+  update.fillLazily(addUpdateOptions);
   update.action(async (name: string, flags: ServiceUpdateFlags) => {
     const { runServiceUpdate } = await import('./update.ts');
     await run((context, signal) => runServiceUpdate(context, { service: name, flags }, signal));
   });
 }
 
-function addRollback(service: Command, run: RunBody): void {
+function addRollback(service: CliCommand, run: RunBody): void {
   const rollback = service
     .command('rollback')
     .description('roll a service back to its previous spec')
     .argument('<service>', 'name or id');
-  addWaitOptions(rollback.addOption(acceptOption()));
+  addWaitOptions(rollback.acceptOption());
   rollback.action(async (name: string, flags: ServiceRollbackFlags) => {
     const { runServiceRollback } = await import('./update.ts');
     await run((context, signal) => runServiceRollback(context, { service: name, flags }, signal));
   });
 }
 
-function addPromote(service: Command, run: RunBody): void {
+function addPromote(service: CliCommand, run: RunBody): void {
   const promote = service
     .command('promote')
     .description('end the canary of a service and continue its update')
@@ -148,7 +124,7 @@ function addPromote(service: Command, run: RunBody): void {
   });
 }
 
-function addScale(service: Command, run: RunBody): void {
+function addScale(service: CliCommand, run: RunBody): void {
   const scale = service
     .command('scale')
     .description('set the number of replicas of services')

@@ -1,61 +1,54 @@
-import type { Command } from 'commander';
-
-import { choiceOption, collect, jsonOption } from '../../verbs.ts';
+import type { CliCommand } from '../../verbs.ts';
 
 const fileSyntax = 'NAME or source=NAME[,target=…][,uid=…][,gid=…][,mode=0400]';
 const networkSyntax = 'NAME or name=NAME[,alias=…][,driver-opt=KEY=VALUE]';
 
 /** Adds the options of every verb that may wait until a service has converged. */
-export function addWaitOptions(command: Command): void {
+export function addWaitOptions(command: CliCommand): void {
   command
     .option('-d, --detach', 'do not wait until the service has converged')
     .option('-q, --quiet', 'wait without showing progress')
-    .addOption(jsonOption('print the verdict as a line of JSON'));
+    .jsonOption('print the verdict as a line of JSON');
 }
 
 /** Adds the options of `service create`, without those about waiting. */
-export function addCreateOptions(create: Command): void {
+export function addCreateOptions(create: CliCommand): void {
   create
     .option('--name <name>', 'name of the service (default: generated)')
-    .addOption(
-      choiceOption(
-        '--mode <mode>',
-        'replicas or one task on each node; the tasks of a job run to completion (default replicated)',
-        ['replicated', 'global', 'replicated-job', 'global-job'],
-      ),
+    .choiceOption(
+      '--mode <mode>',
+      'replicas or one task on each node; the tasks of a job run to completion (default replicated)',
+      ['replicated', 'global', 'replicated-job', 'global-job'],
     )
     .option('--replicas <count>', 'tasks to run (default 1)')
     .option(
       '--max-concurrent <count>',
       'tasks of a replicated job that run at a time (default: --replicas)',
     )
-    .option(
+    .repeatableOption(
       '-p, --publish <port>',
       '8080:80[/udp] or published=8080,target=80,… (repeatable)',
-      collect,
     )
-    .option('-l, --label <key=value>', 'label of the service (repeatable)', collect)
-    .option('--constraint <expression>', 'such as node.labels.disk==ssd (repeatable)', collect)
-    .option('-e, --env <name=value>', 'environment variable (repeatable)', collect)
-    .option('--container-label <key=value>', 'label of the containers (repeatable)', collect)
-    .option(
+    .repeatableOption('-l, --label <key=value>', 'label of the service (repeatable)')
+    .repeatableOption('--constraint <expression>', 'such as node.labels.disk==ssd (repeatable)')
+    .repeatableOption('-e, --env <name=value>', 'environment variable (repeatable)')
+    .repeatableOption('--container-label <key=value>', 'label of the containers (repeatable)')
+    .repeatableOption(
       '--mount <mount>',
       'type=bind|volume|tmpfs,source=…,target=…[,readonly] (repeatable)',
-      collect,
     )
-    .option('--secret <secret>', `${fileSyntax} (repeatable)`, collect)
-    .option(
+    .repeatableOption('--secret <secret>', `${fileSyntax} (repeatable)`)
+    .repeatableOption(
       '--device <device>',
       '/HOST-PATH[:/CONTAINER-PATH][:rwm] or a CDI name (repeatable)',
-      collect,
     )
-    .option('--config <config>', `${fileSyntax} (repeatable)`, collect)
-    .option('--network <network>', `${networkSyntax} (repeatable)`, collect);
+    .repeatableOption('--config <config>', `${fileSyntax} (repeatable)`)
+    .repeatableOption('--network <network>', `${networkSyntax} (repeatable)`);
   addTemplateOptions(create);
 }
 
 /** Adds the options of `service update`, without those about waiting. */
-export function addUpdateOptions(update: Command): void {
+export function addUpdateOptions(update: CliCommand): void {
   update
     .option('--image <image>', 'image of the containers')
     .option('--args <words>', 'arguments for the entry point of the image, as one text')
@@ -77,33 +70,31 @@ export function addUpdateOptions(update: Command): void {
   update.option('--no-privileged', 'stop running privileged containers');
 }
 
-function addReferenceOptions(update: Command, name: string, syntax: string): void {
+function addReferenceOptions(update: CliCommand, name: string, syntax: string): void {
   update
-    .option(`--${name}-add <${name}>`, `add: ${syntax} (repeatable)`, collect)
-    .option(`--${name}-rm <${name}>`, `remove: ${name} by name or id (repeatable)`, collect);
+    .repeatableOption(`--${name}-add <${name}>`, `add: ${syntax} (repeatable)`)
+    .repeatableOption(`--${name}-rm <${name}>`, `remove: ${name} by name or id (repeatable)`);
 }
 
 function addPairOptions(
-  update: Command,
+  update: CliCommand,
   name: string,
   [added, removed]: readonly [added: string, removed: string],
   what: string,
 ): void {
   update
-    .option(`--${name}-add ${added}`, `add or change: ${what} (repeatable)`, collect)
-    .option(`--${name}-rm ${removed}`, `remove: ${what} (repeatable)`, collect);
+    .repeatableOption(`--${name}-add ${added}`, `add or change: ${what} (repeatable)`)
+    .repeatableOption(`--${name}-rm ${removed}`, `remove: ${what} (repeatable)`);
 }
 
 /** The options that mean the same whether a service is created or updated. */
-function addTemplateOptions(command: Command): void {
+function addTemplateOptions(command: CliCommand): void {
   command
-    .option('--env-file <file>', 'set the environment variables in a file (repeatable)', collect)
-    .addOption(
-      choiceOption(
-        '--endpoint-mode <mode>',
-        'resolve the name to a virtual IP or to the tasks (default vip)',
-        ['vip', 'dnsrr'],
-      ),
+    .repeatableOption('--env-file <file>', 'set the environment variables in a file (repeatable)')
+    .choiceOption(
+      '--endpoint-mode <mode>',
+      'resolve the name to a virtual IP or to the tasks (default vip)',
+      ['vip', 'dnsrr'],
     );
   addContainerOptions(command);
   addHostOptions(command);
@@ -114,7 +105,7 @@ function addTemplateOptions(command: Command): void {
   addReplacementOptions(command, 'rollback', ['pause', 'continue']);
 }
 
-function addContainerOptions(command: Command): void {
+function addContainerOptions(command: CliCommand): void {
   command
     .option('--entrypoint <command>', 'instead of the entry point of the image')
     .option('-w, --workdir <path>', 'working directory')
@@ -127,7 +118,7 @@ function addContainerOptions(command: Command): void {
     .option('--stop-signal <signal>', 'signal that stops the container');
 }
 
-function addHostOptions(command: Command): void {
+function addHostOptions(command: CliCommand): void {
   command
     .option('--privileged', "give the containers all capabilities and the host's devices")
     .option('--gpus <gpus>', 'all, a count, or device=ID[,ID…]; empty for none')
@@ -135,7 +126,7 @@ function addHostOptions(command: Command): void {
     .option('--pid <namespace>', "host to share the host's process ids; empty for its own");
 }
 
-function addHealthOptions(command: Command): void {
+function addHealthOptions(command: CliCommand): void {
   command
     .option('--health-cmd <command>', 'command that tells whether the container is healthy')
     .option('--health-interval <duration>', 'time between checks')
@@ -146,7 +137,7 @@ function addHealthOptions(command: Command): void {
     .option('--no-healthcheck', 'ignore the health check of the image');
 }
 
-function addPlacementOptions(command: Command): void {
+function addPlacementOptions(command: CliCommand): void {
   command
     .option('--replicas-max-per-node <count>', 'tasks on one node (default 0: no limit)')
     .option('--limit-cpu <processors>', 'the most a task may use, such as 0.5')
@@ -155,41 +146,37 @@ function addPlacementOptions(command: Command): void {
     .option('--reserve-memory <bytes>', 'what a node must have left for a task');
 }
 
-function addRestartOptions(command: Command): void {
+function addRestartOptions(command: CliCommand): void {
   command
-    .addOption(
-      choiceOption('--restart-condition <condition>', 'when to restart (default any)', [
-        'none',
-        'on-failure',
-        'any',
-      ]),
-    )
+    .choiceOption('--restart-condition <condition>', 'when to restart (default any)', [
+      'none',
+      'on-failure',
+      'any',
+    ])
     .option('--restart-delay <duration>', 'time before a restart (default 5s)')
     .option('--restart-max-attempts <count>', 'restarts before giving up')
     .option('--restart-window <duration>', 'time over which restarts are counted');
 }
 
 function addReplacementOptions(
-  command: Command,
+  command: CliCommand,
   name: 'update' | 'rollback',
   actions: readonly string[],
 ): void {
   command
     .option(`--${name}-parallelism <count>`, `tasks replaced at once in ${name}s, 0 for all`)
     .option(`--${name}-delay <duration>`, `time between tasks in ${name}s (default 0s)`)
-    .addOption(
-      choiceOption(`--${name}-order <order>`, `which task goes first in ${name}s`, [
-        'stop-first',
-        'start-first',
-      ]),
-    )
-    .addOption(choiceOption(`--${name}-failure-action <action>`, `when ${name}s fail`, actions))
+    .choiceOption(`--${name}-order <order>`, `which task goes first in ${name}s`, [
+      'stop-first',
+      'start-first',
+    ])
+    .choiceOption(`--${name}-failure-action <action>`, `when ${name}s fail`, actions)
     .option(`--${name}-monitor <duration>`, 'time a new task is watched for failure (default 5s)')
     .option(`--${name}-max-failure-ratio <ratio>`, `share of tasks that may fail in ${name}s`);
 }
 
 /** Adds the options of `service logs` and `stack logs`. */
-export function addLogOptions(command: Command): Command {
+export function addLogOptions(command: CliCommand): CliCommand {
   return command
     .option('-f, --follow', 'follow the logs until interrupted')
     .option('--since <time>', 'only lines after this time, such as 2026-11-24T12:00:00Z or 42m')
@@ -200,5 +187,5 @@ export function addLogOptions(command: Command): Command {
     .option('--no-task-ids', 'print no ids of tasks')
     .option('--no-trunc', 'print ids whole')
     .option('--raw', 'print the raw output, without prefixes')
-    .addOption(jsonOption('print a line of JSON for each line'));
+    .jsonOption('print a line of JSON for each line');
 }

@@ -1,9 +1,8 @@
-import type { Command } from 'commander';
-
+import type { CliCommand } from '../../verbs.ts';
 import { usageError } from '../context.ts';
 
 /** The options that say where a project's images come from. */
-export function addImageOptions(command: Command): Command {
+export function addImageOptions(command: CliCommand): CliCommand {
   const given = new Set<string>();
   return addLoginOption(
     command
@@ -17,7 +16,7 @@ export function addImageOptions(command: Command): Command {
   );
 }
 
-export function addLoginOption(command: Command): Command {
+export function addLoginOption(command: CliCommand): CliCommand {
   return command.option(
     '--with-registry-auth',
     'pull the images with the "docker login" of this machine',

@@ -1,5 +1,3 @@
-import type { Command } from 'commander';
-
 import type { OutputFlags } from '../context.ts';
 import type { ServiceLogsFlags } from '../logs/logs.ts';
 import type { ServicePsFlags } from '../service/ps.ts';
@@ -9,60 +7,47 @@ import type { StackRmFlags } from './remove.ts';
 import { addComposeOptions } from '../compose/options.ts';
 import { addImageOptions } from './image-options.ts';
 import { addLogOptions } from '../service/spec-options.ts';
-import {
-  acceptOption,
-  noRestoreOption,
-  restoreOption,
-  collect,
-  jsonOption,
-  listFormatOption,
-  type RunBody,
-  type VerbPorts,
-  yesOption,
-} from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 import type { RollbackFlags } from './stacks.ts';
 import type { OutdatedFlags, StackUpdateFlags } from '../images/updates.ts';
 import { inProjectFolder, runOnProject } from '../compose/runner-options.ts';
 import type { StackWaitFlags } from './wait.ts';
 
 /** Adds `deploy`, `outdated` and the verbs of `stack`. */
-export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const deploy = program
+export function addStackVerbs(program: CliCommand, run: RunBody): void {
+  program
     .command('deploy')
     .description('build a Compose project and release it as a stack')
-    .argument('[stack]', "name of the stack; else the project's");
-  lazy.add(program, deploy, () => {
-    addImageOptions(addReleaseOptions(addComposeOptions(deploy)))
-      .option(
-        '--expires <duration>',
-        'make a new stack a preview: remove it and its new volumes this long after its last deploy',
-      )
-      .option('--checkpoint', "copy the stack's data first, and change nothing if that fails")
-      .option('--no-checkpoint', 'take no checkpoint')
-      .option('--data-from <stack>', "start a new, isolated stack on a copy of that stack's data")
-      .option(
-        '--allow <what>',
-        'give such a copy visitors, outbound, networks or cron (repeatable)',
-        collect,
-      )
-      .option('--prune', "remove the stack's services that the project no longer has")
-      .option('--pull', "look every image's tag up again")
-      .addOption(restoreOption())
-      .addOption(noRestoreOption())
-      .action(async (stack: string | undefined, flags: DeployFlags) => {
-        const { runDeploy } = await import('./deploy.ts');
-        const { projectDisk: disk } = await import('./platform/project-disk.ts');
-        const { archiveHost: archives } = await import('../volumes/platform/archive-host.ts');
-        const { dockerHost } = await import('../../platform/docker-host.ts');
-        const args = { stack, flags, disk, archives, docker: dockerHost() };
-        const options = { ...flags, projectName: flags.projectName ?? stack };
-        await runOnProject(run, options, (context, host, signal) =>
-          runDeploy(context, { ...args, host }, signal),
-        );
-      });
-  });
-  const stack = program.command('stack').description('list, update, roll back and remove stacks');
-  lazy.add(program, stack, () => {
+    .argument('[stack]', "name of the stack; else the project's")
+    .fillLazily((deploy) => {
+      addImageOptions(addReleaseOptions(addComposeOptions(deploy)))
+        .option(
+          '--expires <duration>',
+          'make a new stack a preview: remove it and its new volumes this long after its last deploy',
+        )
+        .option('--checkpoint', "copy the stack's data first, and change nothing if that fails")
+        .option('--no-checkpoint', 'take no checkpoint')
+        .option('--data-from <stack>', "start a new, isolated stack on a copy of that stack's data")
+        .repeatableOption(
+          '--allow <what>',
+          'give such a copy visitors, outbound, networks or cron (repeatable)',
+        )
+        .option('--prune', "remove the stack's services that the project no longer has")
+        .option('--pull', "look every image's tag up again")
+        .restoreOptions()
+        .action(async (stack: string | undefined, flags: DeployFlags) => {
+          const { runDeploy } = await import('./deploy.ts');
+          const { projectDisk: disk } = await import('./platform/project-disk.ts');
+          const { archiveHost: archives } = await import('../volumes/platform/archive-host.ts');
+          const { dockerHost } = await import('../../platform/docker-host.ts');
+          const args = { stack, flags, disk, archives, docker: dockerHost() };
+          const options = { ...flags, projectName: flags.projectName ?? stack };
+          await runOnProject(run, options, (context, host, signal) =>
+            runDeploy(context, { ...args, host }, signal),
+          );
+        });
+    });
+  program.group('stack', 'list, update, roll back and remove stacks', (stack) => {
     addReadVerbs(stack, inProjectFolder(run, 'reads'));
     addWaitVerb(stack, run);
     addWriteVerbs(stack, inProjectFolder(run, 'changes'));
@@ -73,7 +58,7 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
     .description('list the services whose tag now names another image, and newer tags')
     .argument('[stack]', 'name of the stack; else all')
     .option('--check', 'exit with 1 if an image is outdated or unknown')
-    .addOption(jsonOption())
+    .jsonOption()
     .action(async (name: string | undefined, flags: OutdatedFlags) => {
       const { runOutdated } = await import('../images/updates.ts');
       await inProjectFolder(
@@ -83,7 +68,7 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
     });
 }
 
-function addReleaseOptions(command: Command): Command {
+function addReleaseOptions(command: CliCommand): CliCommand {
   return command
     .option('--plan', 'print the plan and change nothing')
     .option('-d, --detach', 'do not wait for the verdict')
@@ -91,18 +76,15 @@ function addReleaseOptions(command: Command): Command {
       '--timeout <duration>',
       'fail the release after this time (default 10m, plus grace periods and pulls)',
     )
-    .addOption(yesOption())
-    .addOption(acceptOption())
-    .addOption(jsonOption('print the verdict, or with --plan the plan, as JSON'));
+    .yesOption()
+    .acceptOption()
+    .jsonOption('print the verdict, or with --plan the plan, as JSON');
 }
 
-function addReadVerbs(stack: Command, run: RunBody): void {
+function addReadVerbs(stack: CliCommand, run: RunBody): void {
   stack
-    .command('ls')
-    .alias('list')
-    .description('list stacks with their latest release')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listCommand('list stacks with their latest release')
+    .listOptions()
     .action(async (flags: OutputFlags) => {
       const { runStackLs } = await import('./stacks.ts');
       await run((context, signal) => runStackLs(context, flags, signal));
@@ -111,11 +93,7 @@ function addReadVerbs(stack: Command, run: RunBody): void {
     .command('ps')
     .description("list a stack's tasks")
     .argument('<stack>', 'name of the stack')
-    .option('-f, --filter <key=value>', 'filter the list (repeatable)', collect)
-    .option('-q, --quiet', 'print ids only')
-    .option('--no-trunc', 'do not truncate ids, images and errors')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .taskListOptions()
     .action(async (name: string, flags: ServicePsFlags) => {
       const { runStackPs } = await import('./stacks.ts');
       await run((context, signal) => runStackPs(context, { name, flags }, signal));
@@ -135,21 +113,20 @@ function addReadVerbs(stack: Command, run: RunBody): void {
     .command('history')
     .description("list a stack's releases, newest first")
     .argument('<stack>', 'name of the stack')
-    .addOption(jsonOption())
-    .addOption(listFormatOption())
+    .listOptions()
     .action(async (name: string, flags: OutputFlags) => {
       const { runStackHistory } = await import('./stacks.ts');
       await run((context, signal) => runStackHistory(context, { name, flags }, signal));
     });
 }
 
-function addMaintenanceVerb(stack: Command, run: RunBody): void {
+function addMaintenanceVerb(stack: CliCommand, run: RunBody): void {
   stack
     .command('maintenance')
     .description("make a stack's routes answer 503 with a page, or end that")
     .argument('<stack>', 'name of the stack')
     .argument('<state>', 'on or off')
-    .option('--allow <list>', 'addresses or CIDR ranges that are still served', collect)
+    .repeatableOption('--allow <list>', 'addresses or CIDR ranges that are still served')
     .option('--message <text>', 'the text on the page')
     .option('--retry-after <duration>', 'when clients should try again (default 5m)')
     .action(async (name: string, state: string, flags: MaintenanceFlags) => {
@@ -158,11 +135,11 @@ function addMaintenanceVerb(stack: Command, run: RunBody): void {
     });
 }
 
-function addWaitVerb(stack: Command, run: RunBody): void {
+function addWaitVerb(stack: CliCommand, run: RunBody): void {
   addComposeOptions(stack.command('wait'))
     .description("follow the release in progress, or report the last; exits with a deploy's codes")
     .argument('[stack]', "name of the stack; else the project's")
-    .addOption(jsonOption('print the verdict as JSON'))
+    .jsonOption('print the verdict as JSON')
     .action(async (name: string | undefined, flags: StackWaitFlags) => {
       const { runStackWait } = await import('./wait.ts');
       const options = { ...flags, projectName: flags.projectName ?? name };
@@ -179,7 +156,7 @@ function addWaitVerb(stack: Command, run: RunBody): void {
     });
 }
 
-function addWriteVerbs(stack: Command, run: RunBody): void {
+function addWriteVerbs(stack: CliCommand, run: RunBody): void {
   addReleaseOptions(stack.command('update'))
     .description("release the images that a stack's tags name now, and change nothing else")
     .argument('<stack>', 'name of the stack')
@@ -214,18 +191,16 @@ function addWriteVerbs(stack: Command, run: RunBody): void {
     .description('delete the checkpoint from before a release')
     .argument('<stack>', 'name of the stack')
     .argument('<release>', 'number of the release')
-    .addOption(yesOption())
+    .yesOption()
     .action(async (name: string, number: string, flags: StackRmFlags) => {
       const { runCheckpointRm } = await import('./remove.ts');
       await run((context, signal) => runCheckpointRm(context, { name, number, flags }, signal));
     });
   stack
-    .command('rm')
-    .alias('remove')
-    .description('remove a stack, and keep its volumes')
+    .removeCommand('remove a stack, and keep its volumes')
     .argument('<stack>', 'name of the stack')
     .option('--volumes', 'also delete its volumes with their data, and its kept logs')
-    .addOption(yesOption())
+    .yesOption()
     .action(async (name: string, flags: StackRmFlags) => {
       const { runStackRm } = await import('./remove.ts');
       await run((context, signal) => runStackRm(context, { name, flags }, signal));

@@ -1,16 +1,14 @@
-import type { Command } from 'commander';
-
-import { type RunBody, yesOption } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 import type { StandbyArguments, StandbyFlags } from './standby.ts';
 
 /** Adds `volume standby`. */
-export function addStandbyVerbs(volume: Command, run: RunBody): void {
+export function addStandbyVerbs(volume: CliCommand, run: RunBody): void {
   const group = volume
     .command('standby')
     .description(
       'keep a current copy of a volume on a second node, which takes over (experimental)',
     );
-  const verb = (name: string, description: string): Command =>
+  const verb = (name: string, description: string): CliCommand =>
     group
       .command(name)
       .description(description)
@@ -34,7 +32,7 @@ export function addStandbyVerbs(volume: Command, run: RunBody): void {
   verb('rm', 'make volumes plain again, with a short stop of their services')
     .alias('remove')
     .argument('<volume...>', 'all volumes of a service')
-    .addOption(yesOption())
+    .yesOption()
     .action((names: string[], flags: StandbyFlags) => start({ verb: 'remove', names, flags }));
   verb('verify', 'compare the two copies of volumes block by block, without a stop')
     .argument('<volume...>')
@@ -42,7 +40,7 @@ export function addStandbyVerbs(volume: Command, run: RunBody): void {
   verb('promote', 'choose the copy that counts, after a second fault or when the copies differ')
     .argument('<volume>')
     .argument('<node>', 'the node whose copy is to count')
-    .addOption(yesOption())
+    .yesOption()
     .action((name: string, node: string, flags: StandbyFlags) =>
       start({ verb: 'promote', names: [name], flags: { ...flags, node } }),
     );

@@ -1,4 +1,4 @@
-import { Argument, type Command, type Option } from 'commander';
+import { Argument, Option } from 'commander';
 
 import { defaultListenAddress } from '../../../common/pure/net/node-address.ts';
 import type { CaFlags } from './ca.ts';
@@ -8,10 +8,10 @@ import type { JoinTokenFlags } from './join-token.ts';
 import type { JoinFlags } from './join.ts';
 import type { UnlockKeyFlags } from './unlock.ts';
 import type { Shell } from '../completion/render/completion-scripts.ts';
-import { choiceOption, collect, jsonOption, type RunBody } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 /** Adds the verbs about this node and its swarm. */
-export function addSwarmVerbs(program: Command, run: RunBody): void {
+export function addSwarmVerbs(program: CliCommand, run: RunBody): void {
   addDaemon(program);
   addInit(program, run);
   addJoin(program, run);
@@ -31,7 +31,7 @@ export function addSwarmVerbs(program: Command, run: RunBody): void {
     .description('show this node, its swarm, the services and what is wrong')
     .option('--all', 'list every service, and the effects of each problem in full')
     .option('--check', 'exit with 1 if there is a problem')
-    .addOption(jsonOption())
+    .jsonOption()
     .action(async (flags: { all?: boolean; check?: boolean; json?: boolean }) => {
       const { runStatus } = await import('./status.ts');
       await run((context, signal) => runStatus(context, flags, signal));
@@ -41,7 +41,7 @@ export function addSwarmVerbs(program: Command, run: RunBody): void {
     .description(
       'check ports, MTU, clocks and hosts of all nodes, and say how to fix what is wrong',
     )
-    .addOption(jsonOption('print the report as JSON'))
+    .jsonOption('print the report as JSON')
     .action(async (flags: { json?: boolean }) => {
       const { runDoctor } = await import('./doctor.ts');
       await run((context, signal) => runDoctor(context, flags, signal));
@@ -49,7 +49,7 @@ export function addSwarmVerbs(program: Command, run: RunBody): void {
 }
 
 /** Registers `daemon` only so that help lists it. The launcher script starts the daemon itself. */
-function addDaemon(program: Command): void {
+function addDaemon(program: CliCommand): void {
   program
     .command('daemon')
     .description('run this machine as a node')
@@ -61,7 +61,7 @@ function addDaemon(program: Command): void {
     });
 }
 
-function addInit(program: Command, run: RunBody): void {
+function addInit(program: CliCommand, run: RunBody): void {
   program
     .command('init')
     .description('start a swarm with this node as its first manager')
@@ -70,16 +70,14 @@ function addInit(program: Command, run: RunBody): void {
     .option('--listen-addr <address>', listenHelp, defaultListenAddress)
     .option('--data-path-addr <address>', dataPathHelp)
     .option('--data-path-port <port>', 'UDP port for overlay traffic on all nodes (default 4789)')
-    .option('--default-addr-pool <cidr>', 'addresses for networks (repeatable)', collect)
+    .repeatableOption('--default-addr-pool <cidr>', 'addresses for networks (repeatable)')
     .option('--cert-expiry <duration>', 'lifetime of node certificates (default 2160h)')
     .option('--task-history-limit <count>', 'ended tasks to keep of each slot (default 5)')
-    .addOption(
-      choiceOption('--rotate-logs <services>', 'whose container logs rotate (default stacks)', [
-        'stacks',
-        'all',
-        'none',
-      ]),
-    )
+    .choiceOption('--rotate-logs <services>', 'whose container logs rotate (default stacks)', [
+      'stacks',
+      'all',
+      'none',
+    ])
     .option(
       '--encrypt',
       'encrypt traffic between nodes with WireGuard (default on a public address)',
@@ -100,12 +98,12 @@ export const dataPathHelp =
 
 export function availabilityOption(): Option {
   const states = ['active', 'pause', 'drain'];
-  return choiceOption('--availability <state>', 'whether this node takes tasks', states).default(
-    'active',
-  );
+  return new Option('--availability <state>', 'whether this node takes tasks')
+    .choices(states)
+    .default('active');
 }
 
-function addJoin(program: Command, run: RunBody): void {
+function addJoin(program: CliCommand, run: RunBody): void {
   program
     .command('join')
     .description('join a swarm as a worker or a manager, depending on the token')
@@ -121,7 +119,7 @@ function addJoin(program: Command, run: RunBody): void {
     });
 }
 
-function addCa(program: Command, run: RunBody): void {
+function addCa(program: CliCommand, run: RunBody): void {
   program
     .command('ca')
     .description('print or rotate the root CA, or change how certificates are renewed')
@@ -129,12 +127,10 @@ function addCa(program: Command, run: RunBody): void {
     .option('--ca-cert <file>', 'with --rotate: the new root certificate (default: generate one)')
     .option('--ca-key <file>', 'with --rotate: the key of --ca-cert')
     .option('--cert-expiry <duration>', 'lifetime of node certificates, at least 1h')
-    .addOption(
-      choiceOption(
-        '--renew-expired <rule>',
-        'whether nodes may renew a certificate that is no longer valid',
-        ['allow', 'forbid'],
-      ),
+    .choiceOption(
+      '--renew-expired <rule>',
+      'whether nodes may renew a certificate that is no longer valid',
+      ['allow', 'forbid'],
     )
     .option('-d, --detach', 'do not wait for the rotation')
     .option('-q, --quiet', 'print no progress')
@@ -144,7 +140,7 @@ function addCa(program: Command, run: RunBody): void {
     });
 }
 
-function addJoinToken(program: Command, run: RunBody): void {
+function addJoinToken(program: CliCommand, run: RunBody): void {
   program
     .command('join-token')
     .description('print the command that joins a node to the swarm')
@@ -157,7 +153,7 @@ function addJoinToken(program: Command, run: RunBody): void {
     });
 }
 
-function addUnlock(program: Command, run: RunBody): void {
+function addUnlock(program: CliCommand, run: RunBody): void {
   program
     .command('unlock')
     .description('unlock this manager after a restart, with the key from standard input')
@@ -177,7 +173,7 @@ function addUnlock(program: Command, run: RunBody): void {
 }
 
 /** Adds the `completion` command, which prints a shell completion script. */
-export function addCompletionVerb(program: Command, out: (text: string) => void): void {
+export function addCompletionVerb(program: CliCommand, out: (text: string) => void): void {
   program
     .command('completion')
     .description('print the script that completes command lines in a shell')

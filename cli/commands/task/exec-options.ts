@@ -1,10 +1,8 @@
-import type { Command } from 'commander';
-
 import type { ExecFlags } from './exec.ts';
-import { collect, type RunBody } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 /** Adds `exec` and `port-forward`. */
-export function addExecVerb(program: Command, run: RunBody): void {
+export function addExecVerb(program: CliCommand, run: RunBody): void {
   program
     .command('exec')
     .description("run a command in a task on any node; exits with the command's code")
@@ -14,7 +12,7 @@ export function addExecVerb(program: Command, run: RunBody): void {
     .option('-t, --tty', 'give the command a terminal')
     .option('-u, --user <user>', 'run as NAME or UID[:GID]')
     .option('-w, --workdir <directory>', 'run in this directory')
-    .option('-e, --env <name=value>', 'set a variable; repeatable', collect)
+    .repeatableOption('-e, --env <name=value>', 'set a variable; repeatable')
     .passThroughOptions()
     .action(async (target: string, words: string[], flags: ExecFlags) => {
       const { runExec } = await import('./exec.ts');

@@ -1,39 +1,31 @@
-import { type Command, Option } from 'commander';
+import { Option } from 'commander';
 
 import { archiveHost as host } from './platform/archive-host.ts';
 import type { ArchiveArgs } from './archives/import.ts';
 import type { OutputFlags } from '../context.ts';
 import type { RecoverFlags } from './home.ts';
 import type { VolumeMoveFlags } from './move.ts';
-import {
-  choiceOption,
-  inspectFormatOption,
-  jsonOption,
-  listFormatOption,
-  type RunBody,
-  type VerbPorts,
-  yesOption,
-} from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 import { addVolumeBackupVerbs } from '../backups/backup-options.ts';
 import { addStandbyVerbs } from '../standby/options.ts';
 
 /** Adds `volume`. */
-export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const group = program
+export function addVolumeVerbs(program: CliCommand, run: RunBody): void {
+  program
     .command('volume')
-    .description('manage the local volumes of all nodes, and back up and restore their data');
-  lazy.add(program, group, () => {
-    addListVerbs(group, run);
-    addMoveVerb(group, run);
-    addStandbyVerbs(group, run);
-    addArchiveVerbs(group, run);
-    addRemovalVerbs(group, run);
-    addHomeVerbs(group, run);
-    addVolumeBackupVerbs(group, run);
-  });
+    .description('manage the local volumes of all nodes, and back up and restore their data')
+    .fillLazily((group) => {
+      addListVerbs(group, run);
+      addMoveVerb(group, run);
+      addStandbyVerbs(group, run);
+      addArchiveVerbs(group, run);
+      addRemovalVerbs(group, run);
+      addHomeVerbs(group, run);
+      addVolumeBackupVerbs(group, run);
+    });
 }
 
-function addMoveVerb(group: Command, run: RunBody): void {
+function addMoveVerb(group: CliCommand, run: RunBody): void {
   group
     .command('move')
     .description('move a volume and its services to another node, with a short stop')
@@ -42,14 +34,14 @@ function addMoveVerb(group: Command, run: RunBody): void {
     .option('--overwrite', "replace the destination's copy even if it is not stale")
     .option('-d, --detach', 'do not wait for the move')
     .addOption(new Option('--cancel', 'cancel the move that is under way').conflicts('overwrite'))
-    .addOption(yesOption())
+    .yesOption()
     .action(async (name: string, node: string | undefined, flags: VolumeMoveFlags) => {
       const { runVolumeMove } = await import('./move.ts');
       await run((context, signal) => runVolumeMove(context, { name, node, flags }, signal));
     });
 }
 
-function addArchiveVerbs(group: Command, run: RunBody): void {
+function addArchiveVerbs(group: CliCommand, run: RunBody): void {
   group
     .command('import')
     .description('fill a volume from a directory or a tar archive')
@@ -77,14 +69,12 @@ function addArchiveVerbs(group: Command, run: RunBody): void {
     });
 }
 
-function addListVerbs(group: Command, run: RunBody): void {
+function addListVerbs(group: CliCommand, run: RunBody): void {
   group
-    .command('ls')
-    .alias('list')
-    .description('list the volumes of all nodes, with their homes and copies')
-    .addOption(jsonOption())
+    .listCommand('list the volumes of all nodes, with their homes and copies')
+    .jsonOption()
     .option('-q, --quiet', 'print only the names')
-    .addOption(listFormatOption())
+    .listFormatOption()
     .action(async (flags: OutputFlags & { readonly quiet?: boolean }) => {
       const { runVolumeLs } = await import('./volumes.ts');
       await run((context, signal) => runVolumeLs(context, flags, signal));
@@ -93,22 +83,19 @@ function addListVerbs(group: Command, run: RunBody): void {
     .command('inspect')
     .description("show a volume's home, its copies and its latest operation")
     .argument('<volume>', 'name or host path')
-    .addOption(jsonOption())
-    .addOption(inspectFormatOption())
+    .inspectOptions()
     .action(async (name: string, flags: OutputFlags) => {
       const { runVolumeInspect } = await import('./volumes.ts');
       await run((context, signal) => runVolumeInspect(context, { name, flags }, signal));
     });
 }
 
-function addRemovalVerbs(group: Command, run: RunBody): void {
+function addRemovalVerbs(group: CliCommand, run: RunBody): void {
   group
-    .command('rm')
-    .alias('remove')
-    .description("remove an unused volume with its stale copies, or one node's copy")
+    .removeCommand("remove an unused volume with its stale copies, or one node's copy")
     .argument('<volume>', "name or host path; a host path's files are never deleted")
     .option('--node <node>', "remove only this node's copy, also a diverged one")
-    .addOption(yesOption())
+    .yesOption()
     .action(async (name: string, flags: { readonly node?: string; readonly yes?: boolean }) => {
       const { runVolumeRm } = await import('./remove.ts');
       await run((context, signal) => runVolumeRm(context, { name, flags }, signal));
@@ -118,20 +105,20 @@ function addRemovalVerbs(group: Command, run: RunBody): void {
     .description(
       'remove the stale and partial copies that moves have left behind, and what restores have replaced',
     )
-    .addOption(yesOption())
+    .yesOption()
     .action(async (flags: { readonly yes?: boolean }) => {
       const { runVolumePrune } = await import('./remove.ts');
       await run((context, signal) => runVolumePrune(context, flags, signal));
     });
 }
 
-function addHomeVerbs(group: Command, run: RunBody): void {
+function addHomeVerbs(group: CliCommand, run: RunBody): void {
   group
     .command('adopt')
     .description("make a node's copy the volume's home")
     .argument('<volume>', 'name or host path')
     .argument('<node>', 'host name or id')
-    .addOption(yesOption())
+    .yesOption()
     .action(async (name: string, node: string, { yes }: { readonly yes?: boolean }) => {
       const { runVolumeAdopt } = await import('./home.ts');
       await run((context, signal) => runVolumeAdopt(context, { name, node, yes }, signal));
@@ -142,14 +129,12 @@ function addHomeVerbs(group: Command, run: RunBody): void {
     .argument('<volume>', 'name or host path')
     .requiredOption('--to <node>', 'the new home')
     .addOption(
-      choiceOption('--from <source>', 'where the data comes from', [
-        'backup',
-        'stale',
-        'empty',
-      ]).makeOptionMandatory(),
+      new Option('--from <source>', 'where the data comes from')
+        .choices(['backup', 'stale', 'empty'])
+        .makeOptionMandatory(),
     )
     .option('--snapshot <id>', 'with --from backup: the snapshot; the newest by default')
-    .addOption(yesOption())
+    .yesOption()
     .action(async (name: string, flags: RecoverFlags) => {
       const { runVolumeRecover } = await import('./home.ts');
       await run((context, signal) => runVolumeRecover(context, { name, flags }, signal));
