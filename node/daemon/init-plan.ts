@@ -4,8 +4,7 @@ import { newRaftId } from '../../manager/membership/raft-ids.ts';
 import type { InitRequest } from '../../proto/ports/node-control.ts';
 import { certificateValidityMs } from '../../common/pure/cluster/certificate-policy.ts';
 import { defaultDataPathPort } from '../../common/pure/net/data-plane.ts';
-import { newId } from '../../common/pure/ids.ts';
-import type { ClusterId, NodeId } from '../../common/pure/ids.ts';
+import { type ClusterId, newId, type NodeId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { createAuthority, issueNode } from '../../manager/ca/authority.ts';
 import { toPem } from '../../manager/ca/pem.ts';
@@ -20,9 +19,9 @@ import {
   chooseIngressSubnet,
   defaultPools,
   hostPortText,
+  type Interfaces,
   parseListenAddress,
 } from './addresses.ts';
-import type { Interfaces } from './addresses.ts';
 import { readHostNetworks } from './host-networks.ts';
 
 const defaultSubnetSize = 24;

@@ -30,10 +30,9 @@ import { TreeArchives } from '../../manager/stacks/files/tree-archives.ts';
 /** How long a leader that shuts down waits for the leadership transfer. */
 export const leaderHandOverMs = 2000;
 
-export interface ManagerRoleParts extends ManagerLaunch {
+/** What the daemon gives to every manager that it starts. */
+export interface ManagerHostParts {
   readonly net: ClusterNet;
-  /** The directory of the Raft log. */
-  readonly directory: string;
   readonly disk: Disk;
   readonly room: DiskWatch;
   readonly clock: Clock;
@@ -41,9 +40,17 @@ export interface ManagerRoleParts extends ManagerLaunch {
   readonly entropy: Entropy;
   readonly log: Log;
   readonly metrics?: Metrics;
+  /** Returns the node's current warnings. */
   readonly warnings: () => readonly string[];
+  /** Receives the cluster's events for `docker events`. */
   readonly noteEvent: (event: ClusterEvent) => void;
+  /** Set with `--nats-url`. */
   readonly eventBroker?: EventBroker | undefined;
+}
+
+export interface ManagerRoleParts extends ManagerHostParts, ManagerLaunch {
+  /** The directory of the Raft log. */
+  readonly directory: string;
 }
 
 /** A node's manager role: the consensus thread, the manager, and the listener for other nodes. */

@@ -13,8 +13,7 @@ import { KernelMonitor, type KernelMonitorParts } from '../../worker/network/ker
 import type { PersistedIdentity } from '../identity/persisted-identity.ts';
 import { possibleManagers } from '../roles/manager-picks.ts';
 import type { AddressTracker } from '../roles/port.ts';
-import { currentPlace, hostPortText, isLost, readHostPort } from './addresses.ts';
-import type { Interfaces } from './addresses.ts';
+import { currentPlace, hostPortText, type Interfaces, isLost, readHostPort } from './addresses.ts';
 
 /** Interval at which a node checks its own address. It must reconnect within `limits.suspectGraceMs` of a change. */
 const addressPollMs = 500;

@@ -1,8 +1,7 @@
 import { createServer } from 'node:net';
 
 import { ShoalError } from '../../common/pure/errors.ts';
-import { consensusHostPort, hostPortText } from './addresses.ts';
-import type { HostPort } from './addresses.ts';
+import { consensusHostPort, type HostPort, hostPortText } from './addresses.ts';
 
 /**
  * Checks that the manager port and the Raft port after it can be bound, so that an init or join

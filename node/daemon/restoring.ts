@@ -35,9 +35,9 @@ import {
   checkDataPath,
   chooseAdvertiseAddress,
   hostPortText,
+  type Interfaces,
   parseListenAddress,
 } from './addresses.ts';
-import type { Interfaces } from './addresses.ts';
 
 interface RestoreParts {
   readonly random: Random;

@@ -6,22 +6,14 @@ import { ImageArchiveFiles } from '../../common/platform/image-archive-files.ts'
 import { HostResolverFiles } from '../../common/platform/resolver-files.ts';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { DiskRoom } from '../../common/ports/disk-room.ts';
-import type { ClusterEvent } from '../../proto/ports/cluster-api.ts';
-import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
-import type { Disk } from '../../common/ports/disk.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { EngineImages } from '../../common/ports/engine-images.ts';
-import type { Entropy } from '../../common/ports/entropy.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
-import type { Log } from '../../common/ports/log.ts';
-import type { Metrics } from '../../common/ports/metrics.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import type { StreamHandler } from '../../common/ports/streams.ts';
 import { invariant } from '../../common/pure/invariant.ts';
-import type { Random } from '../../common/pure/random.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
-import type { EventBroker } from '../../manager/reports/events/port.ts';
 import { newestLevel } from '../../manager/store/levels.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { CopySpec, CopyStep } from '../../proto/ports/standby-host.ts';
@@ -48,8 +40,7 @@ import type { Identity } from '../roles/identity.ts';
 import type { RoleHost, WorkerSession } from '../roles/port.ts';
 import { readHostPort, type Interfaces } from './addresses.ts';
 import { Renewer } from './certificates/renewer.ts';
-import type { ClusterNet, ClusterNets } from './cluster-net.ts';
-import type { DiskWatch } from './disk-watch.ts';
+import type { ClusterNets } from './cluster-net.ts';
 import { HostWatch } from './host-watch.ts';
 import { loadManagerCode, type ManagerCode } from './load-manager-code.ts';
 import { OwnAddress } from './own-address.ts';
@@ -67,10 +58,10 @@ import { walkDirectory } from '../../common/platform/walk-directory.ts';
 import { KernelProbe } from '../../worker/volumes/platform/databases/kernel-probe.ts';
 import { zstd } from '../../common/platform/zstd.ts';
 import type { LogKeeper } from '../../common/ports/log-keeper.ts';
+import type { ManagerHostParts } from './manager-role.ts';
 
-export interface RoleHostParts {
+export interface RoleHostParts extends ManagerHostParts {
   readonly identity: PersistedIdentity;
-  readonly net: ClusterNet;
   readonly nets: ClusterNets;
   readonly hostname: string;
   /** Shoal's version, which the node reports. */
@@ -83,8 +74,6 @@ export interface RoleHostParts {
   readonly addressProgram?: string | undefined;
   readonly interfaces: () => Interfaces;
   readonly paths: DataRootPaths;
-  readonly disk: Disk;
-  readonly room: DiskWatch;
   readonly engine: EngineApi & {
     readonly images?: EngineImages;
     readonly imageStore?: ImageStore;
@@ -99,17 +88,6 @@ export interface RoleHostParts {
   readonly callHandlers?: readonly RpcHandler[] | undefined;
   /** The byte streams that other nodes may open to this node. */
   readonly streamHandlers?: readonly StreamHandler[] | undefined;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly entropy: Entropy;
-  readonly log: Log;
-  readonly metrics?: Metrics;
-  /** Receives the cluster's events for `docker events`. */
-  readonly noteEvent: (event: ClusterEvent) => void;
-  /** Returns the node's current warnings. */
-  readonly warnings: () => readonly string[];
-  /** Set with `--nats-url`. */
-  readonly eventBroker?: EventBroker | undefined;
 }
 
 /** Connects the roles to the real host: engine, threads, sockets and keys. */

@@ -1,6 +1,7 @@
 import type { ApiRole } from '../../common/pure/access/api-roles.ts';
 import type { RequestContext } from '../../proto/ports/cluster-api.ts';
 import type { Caller, Request, Response } from './http.ts';
+import { deadlines } from '../deadlines.ts';
 
 /** An API request with its routing results, as a route handler receives it. */
 export interface Call {
@@ -35,4 +36,24 @@ export interface Route {
    * With any number, `Infinity` included, interim responses keep Shoal's CLI waiting.
    */
   readonly deadlineMs: number | undefined;
+}
+
+/** A route that must begin its response within the usual time of an API request. */
+export function timedRoute(
+  method: Route['method'],
+  path: string,
+  role: ApiRole,
+  handle: RouteHandler,
+): Route {
+  return { method, path, role, handle, deadlineMs: deadlines.apiRequestMs };
+}
+
+/** A route that may take as long as its client waits. */
+export function untimedRoute(
+  method: Route['method'],
+  path: string,
+  role: ApiRole,
+  handle: RouteHandler,
+): Route {
+  return { method, path, role, handle, deadlineMs: undefined };
 }

@@ -2,18 +2,14 @@ import type { ByteStream } from '../../common/ports/streams.ts';
 import type { ApiRole } from '../../common/pure/access/api-roles.ts';
 import type { StackScope } from '../../common/pure/access/stack-scope.ts';
 import type { Actor, PeerIdentity } from '../../common/ports/identity.ts';
+import type { RequestTarget } from './target.ts';
 
 /** HTTP headers with lower-case names. The values of a repeated header are joined. */
 export type Headers = ReadonlyMap<string, string>;
 
 /** An HTTP request, independent of the server implementation. */
-export interface Request {
+export interface Request extends RequestTarget {
   readonly method: string;
-  /** The request path, still percent-encoded. */
-  readonly path: string;
-  readonly query: URLSearchParams;
-  /** The API version in the path, such as `1.41`; undefined if the path has none. */
-  readonly version: string | undefined;
   readonly headers: Headers;
   /**
    * Reads the body, at most once. Resolves to undefined if it exceeds `bytesMax`. May never settle

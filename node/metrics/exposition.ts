@@ -20,8 +20,7 @@ export function* exposition(collected: readonly Iterable<Sample>[]): Steps<Uint8
   for (const samples of collected) {
     for (const sample of samples) {
       const { spec, value } = sample;
-      const family = families.get(spec.name) ?? { spec, series: new Map<string, number>() };
-      families.set(spec.name, family);
+      const family = families.getOrInsertComputed(spec.name, () => ({ spec, series: new Map() }));
       const key = seriesName(sample);
       family.series.set(key, value + (spec.type === 'gauge' ? 0 : (family.series.get(key) ?? 0)));
       yield;

@@ -23,9 +23,10 @@ export class PrometheusMetrics implements Metrics {
 
   counter(spec: MetricSpec, labelValue?: string): (by: number) => void {
     const { name } = spec;
-    const counter =
-      this.#counters.get(name) ?? new Counter({ ...this.#config(spec), name, help: spec.help });
-    this.#counters.set(name, counter);
+    const counter = this.#counters.getOrInsertComputed(
+      name,
+      () => new Counter({ ...this.#config(spec), name, help: spec.help }),
+    );
     const child = counter.labels(labelsOf(spec, labelValue));
     child.inc(0);
     return (by) => {
@@ -35,10 +36,10 @@ export class PrometheusMetrics implements Metrics {
 
   histogram(spec: HistogramSpec, labelValue?: string): (value: number) => void {
     const { name, help } = spec;
-    const histogram =
-      this.#histograms.get(name) ??
-      new Histogram({ ...this.#config(spec), name, help, buckets: [...spec.buckets] });
-    this.#histograms.set(name, histogram);
+    const histogram = this.#histograms.getOrInsertComputed(
+      name,
+      () => new Histogram({ ...this.#config(spec), name, help, buckets: [...spec.buckets] }),
+    );
     const child = histogram.labels(labelsOf(spec, labelValue));
     return (value) => {
       child.observe(value);

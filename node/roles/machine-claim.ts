@@ -1,6 +1,4 @@
-import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { RpcDialer } from '../../common/ports/rpc.ts';
 import { isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 import { machineError, machineRefusalOf } from '../../common/pure/cluster/machine-verdict.ts';
 import { newReadyRequest } from '../../proto/gen/dispatcher.ts';
@@ -9,6 +7,7 @@ import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
 import type { Identity, IdentityStore, OwnMachine } from './identity.ts';
 import type { RoleHost } from './port.ts';
 import { expelledText } from './role-tracker.ts';
+import type { ManagerDialsParts } from './manager-dials.ts';
 
 const askEveryMs = 2000;
 const answerMs = 10_000;
@@ -23,12 +22,9 @@ const unansweredText =
 const onlyManagerText =
   'this machine is not the one that last ran as the only manager, which does not answer. If that machine still ran, both would run the jobs and write to the same backups, so this one runs nothing. If that machine is gone for good, run "shoal init --force-new-cluster" here. Otherwise run "shoal leave --force" here';
 
-export interface MachineClaimParts {
-  readonly identity: IdentityStore;
-  readonly dialer: RpcDialer;
+export interface MachineClaimParts extends ManagerDialsParts {
   readonly managersAt: readonly string[];
   readonly host: Pick<RoleHost, 'standDown'>;
-  readonly clock: Clock;
   readonly log: Log;
   readonly degraded: (reason: string) => void;
 }

@@ -7,7 +7,7 @@ import { newReadyRequest } from '../../proto/gen/dispatcher.ts';
 import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
 import type { IdentityStore } from './identity.ts';
 
-interface ManagerDialsParts {
+export interface ManagerDialsParts {
   readonly identity: IdentityStore;
   readonly dialer: RpcDialer;
   readonly clock: Clock;

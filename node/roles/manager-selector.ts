@@ -1,5 +1,4 @@
-import type { Clock } from '../../common/ports/clock.ts';
-import type { DialedChannel, RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
+import type { DialedChannel, RpcChannel } from '../../common/ports/rpc.ts';
 import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
@@ -9,16 +8,12 @@ import { orUndefined } from '../../common/run/failures.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { newReadyRequest } from '../../proto/gen/dispatcher.ts';
 import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
-import type { IdentityStore } from './identity.ts';
-import { ManagerDials } from './manager-dials.ts';
+import { ManagerDials, type ManagerDialsParts } from './manager-dials.ts';
 import type { LocalManager } from './port.ts';
 
-export interface ManagerSelectorParts {
-  readonly identity: IdentityStore;
+export interface ManagerSelectorParts extends ManagerDialsParts {
   /** `--managers`: manager addresses (host:port) to try besides the address book. */
   readonly managersAt?: readonly string[];
-  readonly dialer: RpcDialer;
-  readonly clock: Clock;
   readonly random: Random;
   /** The manager of this node, while it serves. */
   readonly ownManager: () => Pick<LocalManager, 'channel'> | undefined;

@@ -7,8 +7,7 @@ import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { Credentials, Identity } from './identity.ts';
 import type { ManagerPicks } from './manager-picks.ts';
-import type { Machine } from '../../proto/gen/objects.ts';
-import type { Impairment } from '../../proto/gen/objects.ts';
+import type { Impairment, Machine } from '../../proto/gen/objects.ts';
 
 /** The I/O that the roles need. The daemon and the simulator each implement it. */
 export interface RoleHost {

@@ -1,4 +1,3 @@
-import type { TaskState } from '../gen/objects.ts';
 import type {
   ClusterLifecycle,
   NetworkAllocation,
@@ -9,6 +8,7 @@ import type {
   ServiceLifecycle,
   ServiceScale,
   TaskAddress,
+  TaskState,
   TaskStatus,
 } from '../gen/objects.ts';
 import type {

@@ -21,41 +21,37 @@ export interface NodeFacts {
   readonly warnings: readonly string[];
 }
 
-export interface InitRequest {
+/** What every way into a cluster sets on this node. */
+interface NodeSettings {
   readonly listenAddress: string;
   readonly advertiseAddress: string;
   readonly dataPathAddress: string;
+  readonly availability: NodeAvailability;
+}
+
+export interface InitRequest extends NodeSettings {
   readonly dataPathPort: number;
   readonly forceNewCluster: boolean;
   /** All traffic between nodes is encrypted from the start. If undefined, the node's address decides. */
   readonly encrypt?: boolean | undefined;
-  readonly availability: NodeAvailability;
   readonly addressPools: readonly string[];
   readonly subnetSize: number;
   readonly spec: ClusterSpec;
 }
 
-export interface JoinRequest {
-  readonly listenAddress: string;
-  readonly advertiseAddress: string;
-  readonly dataPathAddress: string;
+export interface JoinRequest extends NodeSettings {
   /** The managers to try, in order: a host with an optional port. */
   readonly remoteAddresses: readonly string[];
   readonly token: string;
-  readonly availability: NodeAvailability;
 }
 
-export interface RestoreRequest {
+export interface RestoreRequest extends NodeSettings {
   /** The backup data, as `ClusterApi.backup` returned it. */
   readonly backup: Uint8Array;
-  readonly listenAddress: string;
-  readonly advertiseAddress: string;
-  readonly dataPathAddress: string;
-  readonly availability: NodeAvailability;
 }
 
 /** See `ClusterRestoreRequest`. */
-export interface LocationRequest extends Omit<RestoreRequest, 'backup'> {
+export interface LocationRequest extends NodeSettings {
   readonly location: string;
   readonly password: string;
   readonly environment: Readonly<Record<string, string>>;

@@ -1,8 +1,7 @@
 import type * as http from 'node:http';
 
 import { relayBody } from './chunks.ts';
-import type { EngineSocket } from './engine-http.ts';
-import { mayRetry } from './engine-http.ts';
+import { type EngineSocket, mayRetry } from './engine-http.ts';
 import { hasBody, requestHeaders } from './request-headers.ts';
 import { endToEnd, pairs } from './raw-headers.ts';
 import { respondUnreachable } from './error-responses.ts';

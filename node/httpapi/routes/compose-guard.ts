@@ -5,11 +5,11 @@ import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/p
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ContainerAttachments } from '../../../worker/attachments/port.ts';
 import { readBody } from '../body.ts';
-import type { Call, Route } from '../call.ts';
 import { decodeJson, relayAnswer, type EngineCalls } from '../engine-calls.ts';
 import type { ApiParts } from '../parts.ts';
 import { objectAt, parseObject } from '../shapes/container-networks.ts';
 import { deadlines } from '../../deadlines.ts';
+import { type Call, type Route, untimedRoute } from '../call.ts';
 
 const projectLabel = 'com.docker.compose.project';
 
@@ -44,13 +44,9 @@ export function composeStartRoutes(parts: ApiParts, engine: EngineCalls): readon
     if (!isInherited && labelOf(config, taskLabels.taskId) === '')
       await checkComposeProject(scope, config);
   };
-  return ['start', 'restart'].map((verb) => ({
-    method: 'POST',
-    path: `/containers/:id/${verb}`,
-    role: 'admin',
-    deadlineMs: undefined,
-    handle,
-  }));
+  return ['start', 'restart'].map((verb) =>
+    untimedRoute('POST', `/containers/:id/${verb}`, 'admin', handle),
+  );
 }
 
 /** Compose creates its volumes before its containers, which would leave an empty copy of a stack's volume on this node. */
@@ -65,7 +61,7 @@ export function composeVolumeRoute(parts: ApiParts, engine: EngineCalls): Route 
     );
     return relayAnswer(await engine.forward(call, { body }));
   };
-  return { method: 'POST', path: '/volumes/create', role: 'admin', deadlineMs: undefined, handle };
+  return untimedRoute('POST', '/volumes/create', 'admin', handle);
 }
 
 /** `compose down -v` removes volumes that the user has not named. @throws ShoalError `permissionDenied` for one of a deployed stack */

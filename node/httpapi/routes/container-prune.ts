@@ -1,12 +1,12 @@
 import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
-import type { Route } from '../call.ts';
 import { decodeJson, relayAnswer, sender, type EngineCalls } from '../engine-calls.ts';
 import { pruneFilter } from '../network-filters.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter } from '../query.ts';
 import { jsonReply } from '../reply.ts';
+import { type Route, untimedRoute } from '../call.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['until', 'label', 'label!']);
 const stopped = { all: '1', size: '1', filters: '{"status":["created","exited","dead"]}' };
@@ -34,11 +34,5 @@ export function containerPruneRoute({ control, clock }: ApiParts, engine: Engine
     }
     return jsonReply(200, result);
   };
-  return {
-    method: 'POST',
-    path: '/containers/prune',
-    role: 'admin',
-    deadlineMs: undefined,
-    handle,
-  };
+  return untimedRoute('POST', '/containers/prune', 'admin', handle);
 }

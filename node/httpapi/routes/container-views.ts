@@ -2,16 +2,20 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay, isPredefinedNetwork } from '../../../common/pure/net/network-kinds.ts';
 import { newNodeNetwork, type NodeNetwork } from '../../../proto/gen/dispatcher.ts';
 import { JsonFields } from '../../../common/pure/text/json-fields.ts';
-import { isJsonObject, parseExactJson } from '../../../common/pure/text/json.ts';
-import type { JsonObject, JsonValue } from '../../../common/pure/text/json.ts';
+import {
+  isJsonObject,
+  type JsonObject,
+  type JsonValue,
+  parseExactJson,
+} from '../../../common/pure/text/json.ts';
 import type { AttachmentSpec } from '../../../proto/gen/specs.ts';
 import type { BridgedNetwork } from '../../../worker/attachments/port.ts';
-import type { Call, Route } from '../call.ts';
 import { type EngineAnswer, type EngineCalls, relayAnswer } from '../engine-calls.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { isUserDefined, objectAt, parseObject } from '../shapes/container-networks.ts';
 import { readTaskFilter, type TaskFilter } from '../task-filter.ts';
+import { type Call, type Route, untimedRoute } from '../call.ts';
 
 const decoder = new TextDecoder();
 
@@ -21,9 +25,7 @@ export function containerViewRoutes(parts: ApiParts, engine: EngineCalls): reado
     const filter = readTaskFilter(call.request.query, parts.control.facts().nodeId);
     return localContainerView(parts, engine, call, filter);
   };
-  return [
-    { method: 'GET', path: '/containers/json', role: 'admin', handle, deadlineMs: undefined },
-  ];
+  return [untimedRoute('GET', '/containers/json', 'admin', handle)];
 }
 
 /** Lists or inspects local containers. Without `filter`, the request passes through unless this node knows a cluster network besides `ingress`. */

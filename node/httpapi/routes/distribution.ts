@@ -1,6 +1,6 @@
-import type { Route } from '../call.ts';
 import { relayAnswer } from '../engine-calls.ts';
 import type { RegistryLookups } from '../registry-lookups.ts';
+import { type Route, untimedRoute } from '../call.ts';
 
 /**
  * `/distribution/{name}/json`: the engine queries the registry. Clients can continue without the
@@ -8,13 +8,9 @@ import type { RegistryLookups } from '../registry-lookups.ts';
  */
 export function distributionRoutes(registries: RegistryLookups): readonly Route[] {
   return [
-    {
-      method: 'GET',
-      // The docker client calls it before it creates or updates a service.
-      role: 'operator',
-      path: '/distribution/**:name/json',
-      deadlineMs: undefined,
-      handle: async (call) => relayAnswer(await registries.ask(call, call.params['name'] ?? '')),
-    },
+    // An operator may call it, because the docker client does before it creates or updates a service.
+    untimedRoute('GET', '/distribution/**:name/json', 'operator', async (call) =>
+      relayAnswer(await registries.ask(call, call.params['name'] ?? '')),
+    ),
   ];
 }

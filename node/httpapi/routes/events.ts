@@ -4,7 +4,6 @@ import type { ClusterEvent, Filters } from '../../../proto/ports/cluster-api.ts'
 import type { Clock } from '../../../common/ports/clock.ts';
 import { unlessCode } from '../../../common/run/failures.ts';
 import type { NodeControl } from '../../../proto/ports/node-control.ts';
-import type { Call, Route } from '../call.ts';
 import type { EngineCalls } from '../engine-calls.ts';
 import { askEngineEvents, type EngineEvents, type EventSpan } from '../engine-events.ts';
 import { eventPasses } from '../event-filter.ts';
@@ -14,6 +13,7 @@ import { mergeStreams, type Source } from '../merge-streams.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, timeParameter } from '../query.ts';
 import { encodeText, streamReply } from '../reply.ts';
+import { type Call, type Route, untimedRoute } from '../call.ts';
 
 const filterKeys: ReadonlySet<string> = new Set([
   'builder',
@@ -55,15 +55,7 @@ const sharedTypes: ReadonlySet<string> = new Set([...clusterTypes, 'network']);
  * `swarm leave` and `swarm init`.
  */
 export function eventRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
-  return [
-    {
-      method: 'GET',
-      role: 'monitor',
-      path: '/events',
-      deadlineMs: undefined,
-      handle: async (call) => await streamEvents(parts, engine, call),
-    },
-  ];
+  return [untimedRoute('GET', '/events', 'monitor', (call) => streamEvents(parts, engine, call))];
 }
 
 async function streamEvents(

@@ -6,12 +6,12 @@ import { withStallLimit } from '../../../common/run/deadline.ts';
 import { writeCluster } from '../shapes/cluster.ts';
 import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/text/json.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
-import type { Route } from '../call.ts';
 import { managerNotReady, swarmLocked } from '../errors.ts';
 import type { EngineCalls } from '../engine-calls.ts';
 import type { ApiParts, ProductInfo } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 import { apiEngineMs } from '../limits.ts';
+import { type Route, untimedRoute } from '../call.ts';
 
 /**
  * `/info`: the engine's response with Shoal's `Swarm` section. If the engine is down, Shoal's own
@@ -19,34 +19,28 @@ import { apiEngineMs } from '../limits.ts';
  */
 export function infoRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
   return [
-    {
-      method: 'GET',
-      role: 'monitor',
-      path: '/info',
-      deadlineMs: undefined,
-      handle: async (call) => {
-        const answer = await engine.tryJson(call, apiEngineMs);
-        const facts = parts.control.facts();
-        const swarm = await swarmBlock(parts, facts, call.context);
-        const { scope } = call.caller;
-        if (scope !== undefined) {
-          const known = ownInfo(parts.product, formatRfc3339(parts.clock.wallMs()));
-          const ofEngine = 'value' in answer ? engineIdentity(answer.value) : {};
-          const Swarm = { ...swarm, Warnings: undefined };
-          return jsonReply(200, { ...known, ...ofEngine, Swarm, TokenStacks: scope.stacks });
-        }
-        if ('value' in answer && isJsonObject(answer.value)) {
-          const warnings = [...warningsOf(answer.value), ...ownWarnings(facts)];
-          return jsonReply(200, { ...answer.value, Swarm: swarm, Warnings: warnings });
-        }
-        const reason =
-          'error' in answer ? answer.error : 'the response of the engine is not a JSON object';
-        const warnings = [`WARNING: engine unavailable: ${reason}`, ...ownWarnings(facts)];
-        const systemTime = formatRfc3339(parts.clock.wallMs());
-        const known = ownInfo(parts.product, systemTime);
-        return jsonReply(200, { ...known, Swarm: swarm, Warnings: warnings });
-      },
-    },
+    untimedRoute('GET', '/info', 'monitor', async (call) => {
+      const answer = await engine.tryJson(call, apiEngineMs);
+      const facts = parts.control.facts();
+      const swarm = await swarmBlock(parts, facts, call.context);
+      const { scope } = call.caller;
+      if (scope !== undefined) {
+        const known = ownInfo(parts.product, formatRfc3339(parts.clock.wallMs()));
+        const ofEngine = 'value' in answer ? engineIdentity(answer.value) : {};
+        const Swarm = { ...swarm, Warnings: undefined };
+        return jsonReply(200, { ...known, ...ofEngine, Swarm, TokenStacks: scope.stacks });
+      }
+      if ('value' in answer && isJsonObject(answer.value)) {
+        const warnings = [...warningsOf(answer.value), ...ownWarnings(facts)];
+        return jsonReply(200, { ...answer.value, Swarm: swarm, Warnings: warnings });
+      }
+      const reason =
+        'error' in answer ? answer.error : 'the response of the engine is not a JSON object';
+      const warnings = [`WARNING: engine unavailable: ${reason}`, ...ownWarnings(facts)];
+      const systemTime = formatRfc3339(parts.clock.wallMs());
+      const known = ownInfo(parts.product, systemTime);
+      return jsonReply(200, { ...known, Swarm: swarm, Warnings: warnings });
+    }),
   ];
 }
 

@@ -3,16 +3,15 @@ import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { releaseOf } from '../../../manager/store/levels.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../common/pure/text/json-fields.ts';
-import { deadlines } from '../../deadlines.ts';
 import { readNodeSpec, writeNode } from '../shapes/node.ts';
 import { requireRole } from '../../../manager/access/roles/require-role.ts';
 import { readJsonBody } from '../body.ts';
-import type { Call, Route, RouteHandler } from '../call.ts';
 import type { ListReplies } from '../list-reply.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, flagParameter, versionParameter, withFilterValues } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
 import { shoalRoute } from '../shoal-route.ts';
+import { type Call, type Route, timedRoute } from '../call.ts';
 
 const filterKeys: ReadonlySet<string> = new Set([
   'id',
@@ -23,22 +22,10 @@ const filterKeys: ReadonlySet<string> = new Set([
   'role',
 ]);
 
-const roles: Partial<Record<Route['method'], Route['role']>> = {
-  GET: 'monitor',
-  POST: 'operator',
-};
-
 /** The `/nodes` routes: list, inspect, update and remove; and each node's version, for which Docker's Node has no field. */
 export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly Route[] {
-  const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
-    method,
-    path,
-    role: roles[method] ?? 'admin',
-    handle,
-    deadlineMs: deadlines.apiRequestMs,
-  });
   return [
-    route('GET', '/nodes', async ({ request, context }) => {
+    timedRoute('GET', '/nodes', 'monitor', async ({ request, context }) => {
       const given = filtersParameter(request.query, filterKeys);
       const withRoles = withFilterValues(given, 'role', ['manager', 'worker']);
       const filters = withFilterValues(withRoles, 'membership', ['accepted', 'pending']);
@@ -52,11 +39,11 @@ export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly 
         Version: description === undefined ? '' : releaseOf(description),
       }));
     }),
-    route('GET', '/nodes/:id', async ({ params, context }) => {
+    timedRoute('GET', '/nodes/:id', 'monitor', async ({ params, context }) => {
       const node = await control.cluster().getNode(context, params['id'] ?? '');
       return jsonReply(200, writeNode(node));
     }),
-    route('POST', '/nodes/:id/update', async (call) => {
+    timedRoute('POST', '/nodes/:id/update', 'operator', async (call) => {
       const spec = readNodeSpec(new JsonFields(await readJsonBody(call)));
       const version = versionParameter(call.request.query, 'node');
       const api = control.cluster();
@@ -64,7 +51,7 @@ export function nodeRoutes({ control }: ApiParts, lists: ListReplies): readonly 
       await api.updateNode(call.context, id, version, spec);
       return emptyReply(200);
     }),
-    route('DELETE', '/nodes/:id', async ({ request, params, context }) => {
+    timedRoute('DELETE', '/nodes/:id', 'admin', async ({ request, params, context }) => {
       const force = flagParameter(request.query, 'force');
       await control.cluster().removeNode(context, params['id'] ?? '', force);
       return emptyReply(200);

@@ -1,7 +1,7 @@
 import type { NodeFacts } from '../../../proto/ports/node-control.ts';
-import type { Route, RouteHandler } from '../call.ts';
 import type { EngineProbe } from '../engine-probe.ts';
 import type { ApiParts } from '../parts.ts';
+import { type Route, type RouteHandler, untimedRoute } from '../call.ts';
 
 /**
  * `/_ping`: reports the API version and the swarm state. It responds in every state of the node and
@@ -14,8 +14,8 @@ export function pingRoutes(parts: ApiParts, probe: EngineProbe): readonly Route[
     return { status: 200, headers: pingHeaders(parts.control.facts(), probe), body };
   };
   return [
-    { method: 'GET', path: '/_ping', role: 'monitor', handle, deadlineMs: undefined },
-    { method: 'HEAD', path: '/_ping', role: 'monitor', handle, deadlineMs: undefined },
+    untimedRoute('GET', '/_ping', 'monitor', handle),
+    untimedRoute('HEAD', '/_ping', 'monitor', handle),
   ];
 }
 

@@ -2,7 +2,6 @@ import type { SecretApi, SecretView } from '../../../proto/ports/secret-api.ts';
 import { fileKinds, type FileKind } from '../../../common/pure/docker/file-references.ts';
 import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import { readJsonBody } from '../body.ts';
-import type { Route, RouteHandler } from '../call.ts';
 import type { ListReplies } from '../list-reply.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, versionParameter } from '../query.ts';
@@ -11,7 +10,7 @@ import { readSecretInput, writeSecret } from '../shapes/secret.ts';
 import { secretUsage } from '../shapes/secret-usage.ts';
 import { shoalRoute } from '../shoal-route.ts';
 import { maxApiListSliceRows } from '../limits.ts';
-import { deadlines } from '../../deadlines.ts';
+import { type Route, timedRoute } from '../call.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'name', 'names']);
 
@@ -37,32 +36,26 @@ export function secretRoutes(parts: ApiParts, lists: ListReplies): readonly Rout
 }
 
 function routesOf({ control }: ApiParts, lists: ListReplies, kind: FileKind): readonly Route[] {
-  const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
-    method,
-    path: `/${kind}s${path}`,
-    role: method === 'GET' ? 'read-only' : 'operator',
-    handle,
-    deadlineMs: deadlines.apiRequestMs,
-  });
+  const root = `/${kind}s`;
   const api = (): SecretApi => control.cluster().files[kind];
   return [
-    route('GET', '', async ({ request, context }) => {
+    timedRoute('GET', root, 'read-only', async ({ request, context }) => {
       const filters = filtersParameter(request.query, filterKeys);
       const rows = await api().list(context, filters);
       return lists.reply(rows, render, request.signal, sliceRows[kind]);
     }),
-    route('POST', '/create', async (call) => {
+    timedRoute('POST', `${root}/create`, 'operator', async (call) => {
       const fields = new JsonFields(await readJsonBody(call));
       return jsonReply(201, { ID: await api().create(call.context, readSecretInput(fields)) });
     }),
-    route('GET', '/:id', async ({ params, context }) =>
+    timedRoute('GET', `${root}/:id`, 'read-only', async ({ params, context }) =>
       jsonReply(200, writeSecret(await api().get(context, params['id'] ?? ''))),
     ),
-    route('DELETE', '/:id', async ({ params, context }) => {
+    timedRoute('DELETE', `${root}/:id`, 'operator', async ({ params, context }) => {
       await api().remove(context, params['id'] ?? '');
       return emptyReply(204);
     }),
-    route('POST', '/:id/update', async (call) => {
+    timedRoute('POST', `${root}/:id/update`, 'operator', async (call) => {
       const fields = new JsonFields(await readJsonBody(call));
       const version = versionParameter(call.request.query, kind);
       await api().update(call.context, call.params['id'] ?? '', version, readSecretInput(fields));

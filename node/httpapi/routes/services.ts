@@ -19,7 +19,6 @@ import {
   authorizeUpdate,
 } from '../../../manager/access/roles/operator-services.ts';
 import { readJsonBody } from '../body.ts';
-import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
 import { type ImagePinning, resolvesImage } from '../image-pinning.ts';
 import type { ListReplies } from '../list-reply.ts';
@@ -28,7 +27,7 @@ import type { ApiParts } from '../parts.ts';
 import { booleanParameter, filtersParameter, versionParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
 import { randomServiceName } from '../service-names.ts';
-import { deadlines } from '../../deadlines.ts';
+import { type Call, type Route, timedRoute, untimedRoute } from '../call.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'mode', 'name', 'runtime']);
 const authHeader = 'x-registry-auth';
@@ -42,37 +41,28 @@ export function serviceRoutes(
   lists: ListReplies,
 ): readonly Route[] {
   const { control } = parts;
-  const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
-    method,
-    path,
-    role: method === 'GET' ? 'monitor' : 'operator',
-    handle,
-    deadlineMs: deadlines.apiRequestMs,
-  });
   return [
-    route('GET', '/services', async (call) => await listServices(parts, lists, call)),
-    route('POST', '/services/create', async (call) => await createService(parts, images, call)),
-    route('GET', '/services/:id', async (call) => {
+    timedRoute('GET', '/services', 'monitor', (call) => listServices(parts, lists, call)),
+    timedRoute('POST', '/services/create', 'operator', (call) =>
+      createService(parts, images, call),
+    ),
+    timedRoute('GET', '/services/:id', 'monitor', async (call) => {
       const { request, params, context } = call;
       const service = await control.cluster().getService(context, params['id'] ?? '');
       const insertDefaults = booleanParameter(request.query, 'insertDefaults');
       const format = { insertDefaults, knowsLegacyNetworks: isLegacyClient(call) };
       return jsonReply(200, writeService(serviceFor(call.caller.role, service), format));
     }),
-    route('POST', '/services/:id/update', async (call) => await updateService(parts, images, call)),
-    route('DELETE', '/services/:id', async (call) => {
+    timedRoute('POST', '/services/:id/update', 'operator', (call) =>
+      updateService(parts, images, call),
+    ),
+    timedRoute('DELETE', '/services/:id', 'operator', async (call) => {
       const api = control.cluster();
       const id = await authorizeRemoval(api, call, call.params['id'] ?? '');
       await api.removeService(call.context, id);
       return emptyReply(200);
     }),
-    {
-      method: 'GET',
-      path: '/services/:id/logs',
-      role: 'read-only',
-      deadlineMs: undefined,
-      handle: async (call) => await readLogs(parts, call),
-    },
+    untimedRoute('GET', '/services/:id/logs', 'read-only', (call) => readLogs(parts, call)),
   ];
 }
 

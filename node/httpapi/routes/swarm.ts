@@ -8,7 +8,6 @@ import { isJsonObject, type JsonValue } from '../../../common/pure/text/json.ts'
 import { refuseUnsupportedCluster } from '../../../proto/http/unsupported.ts';
 import { availabilityNames } from '../shapes/enum-names.ts';
 import { readJsonBody } from '../body.ts';
-import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { booleanParameter, flagParameter, versionParameter } from '../query.ts';
@@ -16,34 +15,28 @@ import { emptyReply, jsonReply } from '../reply.ts';
 import { deadlines } from '../../deadlines.ts';
 import { shoalRoute } from '../shoal-route.ts';
 import { checkClusterName } from '../../../common/pure/cluster/cluster-name.ts';
+import { type Call, type Route, timedRoute } from '../call.ts';
 
 /** `/swarm` and `/shoal/cluster`: the cluster itself, and this node's membership. */
 export function swarmRoutes(parts: ApiParts): readonly Route[] {
   const { control } = parts;
-  const route = (method: Route['method'], path: string, handle: RouteHandler): Route => ({
-    method,
-    path,
-    role: 'admin',
-    handle,
-    deadlineMs: deadlines.apiRequestMs,
-  });
   return [
-    route('POST', '/swarm/init', async (call) => await initSwarm(parts, call)),
+    timedRoute('POST', '/swarm/init', 'admin', (call) => initSwarm(parts, call)),
     // `join` ends sooner by itself, with an error that says whether it continues in the background.
     {
-      ...route('POST', '/swarm/join', (call) => joinSwarm(parts, call)),
+      ...timedRoute('POST', '/swarm/join', 'admin', (call) => joinSwarm(parts, call)),
       deadlineMs: deadlines.longRequestMs,
     },
-    route('POST', '/swarm/leave', async ({ request, context }) => {
+    timedRoute('POST', '/swarm/leave', 'admin', async ({ request, context }) => {
       const Warnings = await control.leave(context, flagParameter(request.query, 'force'));
       return Warnings.length === 0 ? emptyReply(200) : jsonReply(200, { Warnings });
     }),
-    { ...route('GET', '/swarm', (call) => showSwarm(parts, call)), role: 'monitor' },
-    route('POST', '/swarm/update', async (call) => await updateSwarm(parts, call)),
-    route('GET', '/swarm/unlockkey', async ({ context }) => {
+    timedRoute('GET', '/swarm', 'monitor', (call) => showSwarm(parts, call)),
+    timedRoute('POST', '/swarm/update', 'admin', (call) => updateSwarm(parts, call)),
+    timedRoute('GET', '/swarm/unlockkey', 'admin', async ({ context }) => {
       return jsonReply(200, { UnlockKey: await control.cluster().getUnlockKey(context) });
     }),
-    route('POST', '/swarm/unlock', async (call) => {
+    timedRoute('POST', '/swarm/unlock', 'admin', async (call) => {
       const key = new JsonFields(await readJsonBody(call)).text('UnlockKey');
       await control.unlock(call.context, key);
       return emptyReply(200);

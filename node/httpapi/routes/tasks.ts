@@ -10,7 +10,6 @@ import type { TaskSpec } from '../../../proto/gen/specs.ts';
 import { writeTaskSpec } from '../shapes/service-spec-writer.ts';
 import { attachedNetworkJson, taskJson } from '../shapes/task.ts';
 import { checkLabelFilters, hideInTask, seesValues } from '../access/hidden-values.ts';
-import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
 import type { ListReplies } from '../list-reply.ts';
 import { logReply } from '../logs/log-stream.ts';
@@ -18,7 +17,7 @@ import { RateLimiter } from '../rate-limiter.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, withFilterValues } from '../query.ts';
 import { textReply } from '../reply.ts';
-import { deadlines } from '../../deadlines.ts';
+import { type Call, type Route, timedRoute, untimedRoute } from '../call.ts';
 
 /**
  * Polls per second by clients that wait for a service to converge, and the longest delay of a
@@ -52,28 +51,15 @@ export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Rout
       waitMsMax: waitingLookMsMax,
     }),
   };
-  const route = (path: string, handle: RouteHandler): Route => ({
-    method: 'GET',
-    path,
-    role: 'monitor',
-    handle,
-    deadlineMs: deadlines.apiRequestMs,
-  });
   return [
-    route('/tasks', async (call) => await listTasks(parts, lists, call)),
-    route('/tasks/:id', async ({ params, context, caller }) => {
+    timedRoute('GET', '/tasks', 'monitor', (call) => listTasks(parts, lists, call)),
+    timedRoute('GET', '/tasks/:id', 'monitor', async ({ params, context, caller }) => {
       const api = control.cluster();
       const task = await api.getTask(context, params['id'] ?? '');
       const networkJson = await networkTexts(api, context, [task]);
       return textReply(200, lists.writerFor(caller.role).write(task, networkJson));
     }),
-    {
-      method: 'GET',
-      path: '/tasks/:id/logs',
-      role: 'read-only',
-      deadlineMs: undefined,
-      handle: async (call) => await readLogs(parts, call),
-    },
+    untimedRoute('GET', '/tasks/:id/logs', 'read-only', (call) => readLogs(parts, call)),
   ];
 }
 
@@ -118,22 +104,11 @@ async function networkTexts(
   context: RequestContext,
   tasks: Iterable<TaskView>,
 ): Promise<NetworkJson> {
-  const hasAddresses = hasAny(tasks, (task) => task.addresses.length > 0);
+  const hasAddresses = Iterator.from(tasks).some((task) => task.addresses.length > 0);
   const networks = hasAddresses ? await api.listNetworks(context) : [];
   const byId = new Map<string, NetworkView>(networks.map((network) => [network.meta.id, network]));
   const texts = new Map<string, string>();
-  return (id) => {
-    const known = texts.get(id);
-    if (known !== undefined) return known;
-    const text = attachedNetworkJson(id, byId.get(id));
-    texts.set(id, text);
-    return text;
-  };
-}
-
-function hasAny<Item>(items: Iterable<Item>, isIt: (item: Item) => boolean): boolean {
-  for (const item of items) if (isIt(item)) return true;
-  return false;
+  return (id) => texts.getOrInsertComputed(id, () => attachedNetworkJson(id, byId.get(id)));
 }
 
 /**
@@ -153,10 +128,8 @@ class TaskWriter {
   }
 
   #specJson(spec: TaskSpec): string {
-    const known = this.#specs.get(spec);
-    if (known !== undefined) return known;
-    const text = JSON.stringify(writeTaskSpec(this.#shown(spec)));
-    this.#specs.set(spec, text);
-    return text;
+    return this.#specs.getOrInsertComputed(spec, () =>
+      JSON.stringify(writeTaskSpec(this.#shown(spec))),
+    );
   }
 }

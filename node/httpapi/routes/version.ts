@@ -1,10 +1,10 @@
 import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/text/json.ts';
-import type { Route } from '../call.ts';
 import type { EngineCalls } from '../engine-calls.ts';
 import type { ApiParts, ProductInfo } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
 import { apiMinorMin, apiVersionText, oldestMinor } from '../versions.ts';
 import { apiEngineMs } from '../limits.ts';
+import { type Route, untimedRoute } from '../call.ts';
 
 /**
  * `/version`: the engine's response with Shoal as the first component. If the engine is down,
@@ -12,18 +12,12 @@ import { apiEngineMs } from '../limits.ts';
  */
 export function versionRoutes({ product }: ApiParts, engine: EngineCalls): readonly Route[] {
   return [
-    {
-      method: 'GET',
-      role: 'monitor',
-      path: '/version',
-      deadlineMs: undefined,
-      handle: async (call) => {
-        const answer = await engine.tryJson(call, apiEngineMs);
-        const offered = apiVersionText(engine.offeredMinor());
-        const known = 'value' in answer && isJsonObject(answer.value) ? answer.value : undefined;
-        return jsonReply(200, mergeVersion(product, known, offered));
-      },
-    },
+    untimedRoute('GET', '/version', 'monitor', async (call) => {
+      const answer = await engine.tryJson(call, apiEngineMs);
+      const offered = apiVersionText(engine.offeredMinor());
+      const known = 'value' in answer && isJsonObject(answer.value) ? answer.value : undefined;
+      return jsonReply(200, mergeVersion(product, known, offered));
+    }),
   ];
 }
 

@@ -1,7 +1,6 @@
 import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { JsonFields } from '../../../common/pure/text/json-fields.ts';
 import type { VolumeRemovals } from '../../../proto/ports/volume-host.ts';
-import type { Call, Route } from '../call.ts';
 import {
   decodeJson,
   relayAnswer,
@@ -13,6 +12,7 @@ import { hasPrunedLabels } from '../network-filters.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter } from '../query.ts';
 import { jsonReply } from '../reply.ts';
+import { type Call, type Route, untimedRoute } from '../call.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['all', 'label', 'label!']);
 /** From this API version on, a prune without `all` removes only anonymous volumes. */
@@ -39,7 +39,7 @@ export function volumePruneRoute({ control, worker }: ApiParts, engine: EngineCa
     }
     return jsonReply(200, result);
   };
-  return { method: 'POST', path: '/volumes/prune', role: 'admin', deadlineMs: undefined, handle };
+  return untimedRoute('POST', '/volumes/prune', 'admin', handle);
 }
 
 /** Selects as the engine does, which keeps the volumes of plugins and those with options. */

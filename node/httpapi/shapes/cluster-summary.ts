@@ -99,9 +99,8 @@ function addTask(load: NodeLoad, index: number, { status, spec }: TaskView): voi
   if (status.state < TaskState.assigned || status.state > TaskState.running) return;
   load.reserved.NanoCPUs += spec.reservations?.nanoCpus ?? 0;
   load.reserved.MemoryBytes += spec.reservations?.memoryBytes ?? 0;
-  const counts = load.tasks.get(index) ?? [index, 0, 0];
+  const counts = load.tasks.getOrInsert(index, [index, 0, 0]);
   counts[status.state === TaskState.running ? 1 : 2] += 1;
-  load.tasks.set(index, counts);
 }
 
 function newestError(

@@ -1,5 +1,5 @@
 import { decodeBase64 } from '../../../common/pure/text/base64.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError, unlessThrown } from '../../../common/pure/errors.ts';
 import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
 import { encodePrivileges, newPrivileges, type Privileges } from '../../../proto/gen/specs.ts';
 import type { JsonFields } from '../../../common/pure/text/json-fields.ts';
@@ -71,11 +71,9 @@ function readSeccomp(seccomp: JsonFields | undefined): Partial<Privileges> {
 
 /** True if the bytes are a JSON object. Trimming drops a byte order mark, as on the worker. */
 function holdsJsonObject(bytes: Uint8Array): boolean {
-  try {
-    return isJsonObject(JSON.parse(decodeUtf8(bytes).trim()) as JsonValue);
-  } catch {
-    return false;
-  }
+  return (
+    unlessThrown(() => isJsonObject(JSON.parse(decodeUtf8(bytes).trim()) as JsonValue)) ?? false
+  );
 }
 
 function readMode(fields: JsonFields | undefined, modes: readonly string[]): string {

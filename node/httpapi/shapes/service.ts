@@ -1,39 +1,15 @@
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
-import {
-  type ServiceEndpoint,
-  type ServiceJob,
-  type ServiceLifecycle,
-  type ServiceScale,
-  UpdateState,
-} from '../../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { type ServiceJob, type ServiceLifecycle, UpdateState } from '../../../proto/gen/objects.ts';
+import type { PortConfig, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
 import type { JsonRecord } from '../../../common/pure/text/json.ts';
-import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
+import { writeMeta } from '../../../proto/http/meta.ts';
 import { omit } from '../../../proto/http/omit.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { writeWithDefaults } from './service-defaults.ts';
 import { writeEndpointSpec, writePort, writeServiceSpec } from './service-spec-writer.ts';
 import { updateStateNames, enumName } from './enum-names.ts';
-import type { PortConfig } from '../../../proto/gen/specs.ts';
-
-/** A service as the cluster knows it. */
-export interface ShownService {
-  readonly meta: ShownMeta;
-  readonly spec: ServiceSpec;
-  readonly previousSpec: ServiceSpec | undefined;
-  readonly endpoint: ServiceEndpoint | undefined;
-  readonly lifecycle: ServiceLifecycle | undefined;
-  readonly job?: ServiceJob | undefined;
-  readonly scale?: ServiceScale | undefined;
-  readonly status:
-    | {
-        readonly runningTasks: number;
-        readonly desiredTasks: number;
-        readonly completedTasks: number;
-      }
-    | undefined;
-}
+import type { ServiceView } from '../../../proto/ports/cluster-api.ts';
 
 interface ServiceFormat {
   readonly insertDefaults?: boolean;
@@ -43,7 +19,7 @@ interface ServiceFormat {
 
 /** Formats a service as the Docker API's Service. */
 export function writeService(
-  service: ShownService,
+  service: ServiceView,
   { insertDefaults = false, knowsLegacyNetworks = false }: ServiceFormat = {},
 ): SparseFields<Docker.Service> {
   const write = (spec: ServiceSpec, writeSpec = writeServiceSpec): JsonRecord =>
@@ -73,7 +49,7 @@ export function writeService(
 function writeAutoscaling({
   spec,
   scale,
-}: ShownService): SparseFields<Docker.Autoscaling> | undefined {
+}: ServiceView): SparseFields<Docker.Autoscaling> | undefined {
   const { scaling } = spec;
   if (scaling === undefined) return undefined;
   return {
@@ -91,7 +67,7 @@ function writeAutoscaling({
 }
 
 /** A shown spec has the autoscaler's count. */
-export function isShownAsleep({ scaling, mode }: ShownService['spec']): boolean {
+export function isShownAsleep({ scaling, mode }: ServiceView['spec']): boolean {
   return (
     scaling !== undefined && mode?.mode?.kind === 'replicated' && mode.mode.value.replicas === 0
   );
@@ -116,7 +92,7 @@ function writeJobStatus({ runs }: ServiceJob): JsonRecord {
  * Formats a service's `Endpoint`: the requested `Spec` and the allocated ports and addresses. Empty
  * until something is allocated.
  */
-function writeEndpoint({ spec, endpoint }: ShownService): SparseFields<Docker.Service['Endpoint']> {
+function writeEndpoint({ spec, endpoint }: ServiceView): SparseFields<Docker.Service['Endpoint']> {
   const allocated = (endpoint?.ports.length ?? 0) + (endpoint?.virtualIps.length ?? 0);
   return {
     Spec: spec.endpoint === undefined || allocated === 0 ? {} : writeEndpointSpec(spec.endpoint),
