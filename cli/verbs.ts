@@ -121,7 +121,7 @@ export class CliCommand extends Command {
 }
 
 /** Collects all values of a repeatable option. */
-export function collect(value: string, before: readonly string[] | undefined): readonly string[] {
+function collect(value: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), value];
 }
 

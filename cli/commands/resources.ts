@@ -226,3 +226,14 @@ export const editsMax = 5;
 export function isOutOfSequence(error: unknown): boolean {
   return isRefusal(error, 'outOfSequence');
 }
+
+/** Runs `edit`, which reads an object and updates it, and again if another client changed the object meanwhile. */
+export async function retryEdit<Result>(edit: () => Promise<Result>): Promise<Result> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      return await edit();
+    } catch (error) {
+      if (!isOutOfSequence(error) || tries >= editsMax) throw error;
+    }
+  }
+}

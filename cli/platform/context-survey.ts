@@ -3,8 +3,8 @@ import type { ManagerList } from '../../proto/http/managers.ts';
 import { CliError, type ReachedCluster } from '../commands/context.ts';
 import {
   defaultContext,
-  defaultHost,
   type Endpoint,
+  hasLocalDaemon,
   hostsOf,
   meansCluster,
   readContexts,
@@ -21,10 +21,7 @@ export async function survey(
   isFresh: boolean,
   signal: AbortSignal,
 ): Promise<readonly ReachedCluster[]> {
-  const hasDaemon = process
-    .getBuiltinModule('node:fs')
-    .existsSync(defaultHost.slice('unix://'.length));
-  const names = [...(hasDaemon ? [defaultContext] : []), ...readContexts().endpoints.keys()];
+  const names = [...(hasLocalDaemon() ? [defaultContext] : []), ...readContexts().endpoints.keys()];
   return await Promise.all(
     names.map(async (context) => {
       const endpoint = resolveEndpoint({ context });

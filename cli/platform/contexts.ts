@@ -75,6 +75,10 @@ export function meansCluster({ context, host, otherHosts = [] }: Endpoint): bool
   return otherHosts.length > 0 || (context !== undefined && !host.startsWith('unix:'));
 }
 
+export function hasLocalDaemon(): boolean {
+  return fs.existsSync(defaultHost.slice('unix://'.length));
+}
+
 export function usesTls(endpoint: Endpoint): boolean {
   return hostsOf(endpoint).some((host) => !/^(?:unix|ssh):/.test(host));
 }

@@ -1,10 +1,9 @@
 import { InvalidArgumentError } from 'commander';
 
-import { defaultListenAddress } from '../../../common/pure/net/node-address.ts';
 import { s3KeysHelp } from '../../../common/pure/backups/s3-keys.ts';
 import type { BackupFlags, RestoreFlags } from './backup.ts';
 import { onOwnNode } from '../context.ts';
-import { availabilityOption, dataPathHelp, listenHelp } from '../swarm/options.ts';
+import { addAddressOptions, availabilityOption } from '../swarm/options.ts';
 import type { CliCommand, RunBody } from '../../verbs.ts';
 
 /** Adds `backup` and `restore`. */
@@ -40,10 +39,8 @@ function addRestoreVerb(program: CliCommand, run: RunBody): void {
     .option('--nodes <count>', 'wait until this many nodes have joined (default: 1)', nodeCount)
     .option('--dry-run', 'only show the plan')
     .yesOption()
-    .repeatableOption('-i, --identity <file>', 'age key file, for a backup made with --recipient')
-    .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
-    .option('--listen-addr <address>', listenHelp, defaultListenAddress)
-    .option('--data-path-addr <address>', dataPathHelp)
+    .repeatableOption('-i, --identity <file>', 'age key file, for a backup made with --recipient');
+  addAddressOptions(command)
     .addOption(availabilityOption())
     .action(async (file: string | undefined, flags: RestoreFlags) => {
       const { runRestore } = await import('./backup.ts');

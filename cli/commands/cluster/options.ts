@@ -1,5 +1,3 @@
-import { Option } from 'commander';
-
 import { addLocationOptions } from '../backups/options.ts';
 import type { ClusterPorts } from './ports.ts';
 import type { RollFlags, RollRequest } from './roll.ts';
@@ -7,19 +5,21 @@ import type { UpFlags } from './up.ts';
 import { type CommandContext, usageError } from '../context.ts';
 import {
   defaultContext,
-  defaultHost,
+  hasLocalDaemon,
   readContexts,
   resolveEndpoint,
   type Target,
 } from '../../platform/contexts.ts';
 import { readVariable } from '../../platform/input.ts';
-import { type CliCommand, collect, type RunBody } from '../../verbs.ts';
+import type { CliCommand, RunBody } from '../../verbs.ts';
 
 type ClusterBody = (
   context: CommandContext,
   ports: ClusterPorts,
   signal: AbortSignal,
 ) => Promise<void>;
+
+const packageHelp = "Shoal's .deb to install, instead of building one (repeatable)";
 
 /** Adds the verbs that work on whole machines over ssh. */
 export function addClusterVerbs(program: CliCommand, run: RunBody): void {
@@ -39,11 +39,6 @@ export function addClusterVerbs(program: CliCommand, run: RunBody): void {
           await run((context, signal) => runClusterRename(context, name, signal));
         });
     });
-}
-
-function packageOption(): Option {
-  const description = "Shoal's .deb to install, instead of building one (repeatable)";
-  return new Option('--package <file>', description).argParser(collect);
 }
 
 /** Runs a verb with the `ClusterPorts`. @param packageFiles the values of `--package` */
@@ -92,7 +87,7 @@ function addUp(cluster: CliCommand, run: RunBody): void {
     .option('--api', 'serve the remote API on port 2376 of all managers, also of later ones')
     .option('--no-api', 'turn that off again, and close the port')
     .option('--no-encrypt', 'do not encrypt the traffic between the nodes of a new cluster')
-    .addOption(packageOption())
+    .repeatableOption('--package <file>', packageHelp)
     .option('--restore <location>', 'bring back a lost cluster from its backup location');
   addLocationOptions(up)
     .option('--plan', 'check the hosts and print the plan, and change nothing')
@@ -118,10 +113,7 @@ function addUp(cluster: CliCommand, run: RunBody): void {
 /** Undefined for the default context on a machine without a daemon. */
 function currentContext(): string | undefined {
   const name = readVariable('SHOAL_CONTEXT')?.trim() || readContexts().current;
-  const hasDaemon = process
-    .getBuiltinModule('node:fs')
-    .existsSync(defaultHost.slice('unix://'.length));
-  return name !== defaultContext || hasDaemon ? name : undefined;
+  return name !== defaultContext || hasLocalDaemon() ? name : undefined;
 }
 
 function requestOf(cluster: CliCommand, hosts: readonly string[], flags: RollFlags): RollRequest {
@@ -168,7 +160,7 @@ function addRolls(cluster: CliCommand, run: RunBody): void {
       .option('--plan', 'check the nodes and print the plan, and change nothing')
       .yesOption();
   add('upgrade', 'install this version on the managers and then the workers, one at a time')
-    .addOption(packageOption())
+    .repeatableOption('--package <file>', packageHelp)
     .action(
       async (hosts: string[], flags: RollFlags & { readonly package?: readonly string[] }) => {
         const { runClusterUpgrade } = await import('./upgrade.ts');

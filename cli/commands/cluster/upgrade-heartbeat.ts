@@ -5,7 +5,7 @@
 import { formerHeartbeatLabel } from '../../../common/pure/cluster/cluster-lock.ts';
 import type { CommandContext } from '../context.ts';
 import { reasonOf } from '../outage.ts';
-import { editsMax, getDocker, isOutOfSequence } from '../resources.ts';
+import { getDocker, retryEdit } from '../resources.ts';
 import { orFailure } from './node-hosts.ts';
 import type { Roll } from './roll.ts';
 
@@ -60,7 +60,7 @@ async function change(
   edit: (current: Heartbeat) => Heartbeat | undefined,
   signal: AbortSignal,
 ): Promise<undefined> {
-  for (let tries = 1; ; tries += 1) {
+  await retryEdit(async () => {
     const { Spec, Version } = (await getDocker(api, '/swarm', signal)) ?? {};
     const { [formerHeartbeatLabel]: former, ...labels } = { ...Spec?.Labels };
     const next = edit({ periodMs: Number(Spec?.Dispatcher?.HeartbeatPeriod) / 1e6, former });
@@ -71,11 +71,6 @@ async function change(
       Dispatcher: { HeartbeatPeriod: Math.round(next.periodMs * 1e6) },
     };
     const query = { version: String(Version?.Index) };
-    try {
-      await api.call({ method: 'POST', path: '/swarm/update', query, body }, signal);
-      return;
-    } catch (error) {
-      if (!isOutOfSequence(error) || tries >= editsMax) throw error;
-    }
-  }
+    await api.call({ method: 'POST', path: '/swarm/update', query, body }, signal);
+  });
 }

@@ -6,7 +6,7 @@ import { loadName } from '../../compose/load/load.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { apiPath, editsMax, getService, isOutOfSequence, printWarnings } from '../resources.ts';
+import { apiPath, getService, printWarnings, retryEdit } from '../resources.ts';
 import { findStack, type FoundStack, type ProjectArgs } from './find-stack.ts';
 
 export interface ChangeArgs extends ProjectArgs {
@@ -43,17 +43,12 @@ export async function editService(
   edit: (spec: Sparse<ServiceSpec>) => object | undefined,
   signal: AbortSignal,
 ): Promise<void> {
-  for (let attempt = 1; ; attempt += 1) {
+  await retryEdit(async () => {
     const current = await getService(context, id, signal);
     const body = edit(current?.Spec);
     if (body === undefined) return;
     const path = apiPath('services', id, 'update');
     const query = { version: String(current?.Version?.Index ?? 0) };
-    try {
-      printWarnings(context, await context.api.call({ method: 'POST', path, query, body }, signal));
-      return;
-    } catch (error) {
-      if (!isOutOfSequence(error) || attempt === editsMax) throw error;
-    }
-  }
+    printWarnings(context, await context.api.call({ method: 'POST', path, query, body }, signal));
+  });
 }

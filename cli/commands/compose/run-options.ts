@@ -3,7 +3,7 @@ import { Option } from 'commander';
 import { addLoginOption } from '../stacks/image-options.ts';
 import type { RunFlags } from './run.ts';
 import type { CliCommand, RunBody } from '../../verbs.ts';
-import { runOnProject } from './runner-options.ts';
+import { loadDeployPorts, runOnProject } from './runner-options.ts';
 
 /** Adds `compose run`. */
 export function addRunVerb(compose: CliCommand, run: RunBody): void {
@@ -43,10 +43,7 @@ export function addRunVerb(compose: CliCommand, run: RunBody): void {
     .passThroughOptions()
     .action(async (service: string, words: string[], flags: RunFlags) => {
       const { runOneOff } = await import('./run.ts');
-      const { projectDisk: disk } = await import('../stacks/platform/project-disk.ts');
-      const { archiveHost } = await import('../volumes/platform/archive-host.ts');
-      const { dockerHost } = await import('../../platform/docker-host.ts');
-      const ports = { disk, archives: archiveHost, docker: dockerHost() };
+      const ports = await loadDeployPorts();
       const args = { ...ports, options: compose.opts(), service, flags };
       const given = words[0] === '--' ? words.slice(1) : words;
       await runOnProject(run, args.options, (context, host, signal) =>

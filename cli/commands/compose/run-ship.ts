@@ -17,19 +17,22 @@ import { preferredNodes } from '../stacks/preferred-nodes.ts';
 import { withLogins } from '../stacks/registry-auth.ts';
 import { noteText } from '../stacks/render/stacks.ts';
 
-interface Shipment extends Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
+/** The flags of a verb that may build and release services. */
+export interface ShipFlags {
+  readonly yes?: boolean;
+  readonly accept?: readonly string[];
+  readonly restore?: boolean;
+  readonly build?: boolean;
+  readonly withRegistryAuth?: boolean;
+}
+
+export interface Shipment extends Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
   readonly project: ComposeProject;
   readonly prepared: PreparedProject;
   /** Prepares the project as `up` would. */
   readonly whole: () => PreparedProject;
   readonly stack: Stack | undefined;
-  readonly flags: {
-    readonly yes?: boolean;
-    readonly accept?: readonly string[];
-    readonly restore?: boolean;
-    readonly build?: boolean;
-    readonly withRegistryAuth?: boolean;
-  };
+  readonly flags: ShipFlags;
 }
 
 /**

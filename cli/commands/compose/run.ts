@@ -3,9 +3,7 @@ import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { disposableLabel } from '../../../common/pure/labels/labels.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { OneOffCreated } from '../../../proto/http/one-offs.ts';
-import type { Stack } from '../../../proto/http/stacks.ts';
 import { withDependencies } from '../../../proto/http/stop-start.ts';
-import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeService } from '../../compose/model.ts';
 import { printable } from '../../render/text.ts';
 import { type CommandContext, usageError } from '../context.ts';
@@ -23,13 +21,13 @@ import { getStack, type ProjectArgs } from './find-stack.ts';
 import { loadProject } from './project.ts';
 import { attachOneOff, awaitStart, holdOneOff } from './run-attach.ts';
 import { checkpointFirst } from './run-checkpoint.ts';
-import { shipServices } from './run-ship.ts';
+import { type ShipFlags, type Shipment, shipServices } from './run-ship.ts';
 import { namedIn, dependenciesOf } from './selection.ts';
 import { asComposeFailure } from './up.ts';
 import { checkMounts, withMount } from './run-mounts.ts';
 import { withStoredVariables } from '../env/stored.ts';
 
-export interface RunFlags {
+export interface RunFlags extends ShipFlags {
   readonly rm?: boolean;
   readonly detach?: boolean;
   readonly name?: string;
@@ -43,15 +41,10 @@ export interface RunFlags {
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
   readonly volume?: readonly string[];
-  readonly build?: boolean;
   readonly checkpoint?: boolean;
-  readonly withRegistryAuth?: boolean;
   readonly deps: boolean;
   readonly pull?: string;
   readonly quietPull?: boolean;
-  readonly yes?: boolean;
-  readonly accept?: readonly string[];
-  readonly restore?: boolean;
 }
 
 interface RunArgs extends ProjectArgs, Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
@@ -61,12 +54,7 @@ interface RunArgs extends ProjectArgs, Pick<DeployArgs, 'disk' | 'archives' | 'd
 }
 
 /** A project in which the one-off stands in for its service. */
-interface Loaded extends RunArgs {
-  readonly project: ComposeProject;
-  readonly prepared: PreparedProject;
-  readonly whole: () => PreparedProject;
-  readonly stack: Stack | undefined;
-}
+type Loaded = RunArgs & Shipment;
 
 /** @throws CliError with the command's exit code, unless that is 0 */
 export async function runOneOff(

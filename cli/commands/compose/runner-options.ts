@@ -3,6 +3,7 @@ import type { ComposeOptions } from '../../compose/load/discover.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
 import type { RunBody } from '../../verbs.ts';
 import type { CommandContext } from '../context.ts';
+import type { DeployArgs } from '../stacks/deploy.ts';
 
 /** Runs a command of the project that `options` choose, on that project's cluster. */
 export async function runOnProject(
@@ -29,4 +30,12 @@ export function inProjectFolder(run: RunBody, effect: 'reads' | 'changes'): RunB
       await body(context, signal);
     });
   };
+}
+
+/** Loads what a verb needs of this machine to build and upload a project. */
+export async function loadDeployPorts(): Promise<Pick<DeployArgs, 'disk' | 'archives' | 'docker'>> {
+  const { projectDisk } = await import('../stacks/platform/project-disk.ts');
+  const { archiveHost } = await import('../volumes/platform/archive-host.ts');
+  const { dockerHost } = await import('../../platform/docker-host.ts');
+  return { disk: projectDisk, archives: archiveHost, docker: dockerHost() };
 }

@@ -8,24 +8,20 @@ import type { ChangeArgs } from './deployed.ts';
 import { getStack, type ProjectArgs } from './find-stack.ts';
 import { listTasks } from '../resources.ts';
 import { endedStates } from './inspect.ts';
+import type { ShipFlags } from './run-ship.ts';
 
 const activePollMs = 1000;
 
-export interface UpFlags {
+export interface UpFlags extends ShipFlags {
   readonly detach?: boolean;
   readonly wait?: boolean;
   readonly waitTimeout?: string;
   readonly deps: boolean;
-  readonly build?: boolean;
-  readonly withRegistryAuth?: boolean;
   readonly pull?: 'always' | 'missing' | 'policy';
   readonly removeOrphans?: boolean;
   readonly forceRecreate?: boolean;
   readonly dryRun?: boolean;
   readonly timestamps?: boolean;
-  readonly yes?: boolean;
-  readonly accept?: readonly string[];
-  readonly restore?: boolean;
 }
 
 type UpArgs = ChangeArgs & Pick<DeployArgs, 'archives' | 'docker'> & { readonly flags: UpFlags };

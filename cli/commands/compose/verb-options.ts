@@ -1,7 +1,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 
 import type { ComposeOptions } from '../../compose/load/discover.ts';
-import { type CliCommand, collect, type CommandBody, type RunBody } from '../../verbs.ts';
+import type { CliCommand, CommandBody, RunBody } from '../../verbs.ts';
 import type { CommandContext } from '../context.ts';
 import type { StackRmFlags } from '../stacks/remove.ts';
 import type { ComposeExecFlags } from './containers.ts';
@@ -12,7 +12,7 @@ import type { ListFlags, LogsFlags, PsFlags } from './inspect.ts';
 import type { StopFlags } from './lifecycle.ts';
 import type { UpFlags } from './up.ts';
 import { addImageOptions } from '../stacks/image-options.ts';
-import { inProjectFolder, runOnProject } from './runner-options.ts';
+import { inProjectFolder, loadDeployPorts, runOnProject } from './runner-options.ts';
 
 type Verb<Args> = (context: CommandContext, args: Args, signal: AbortSignal) => Promise<void>;
 
@@ -95,9 +95,7 @@ function addUpAndDown(compose: CliCommand, runner: Runner): void {
     .addOption(always('--no-color', 'Shoal adds no colours'))
     .action(async (services: string[], flags: UpFlags) => {
       const { runComposeUp } = await import('./up.ts');
-      const { archiveHost: archives } = await import('../volumes/platform/archive-host.ts');
-      const { dockerHost } = await import('../../platform/docker-host.ts');
-      await runner.change(runComposeUp, { services, flags, archives, docker: dockerHost() });
+      await runner.change(runComposeUp, { ...(await loadDeployPorts()), services, flags });
     });
   verbOn(compose, 'down', 'remove the stack, or services with their dependents, and keep the data')
     .addOption(timeoutOption())
@@ -148,11 +146,9 @@ function addLists(compose: CliCommand, runner: Runner, run: RunBody): void {
     .option('-a, --all', 'also those that have exited or are stopped')
     .option('-q, --quiet', 'print only the names of the containers')
     .option('--services', 'print only the names of the services')
-    .addOption(
-      new Option(
-        '--status <state>',
-        'only created, running, restarting or exited ones; repeatable',
-      ).argParser(collect),
+    .repeatableOption(
+      '--status <state>',
+      'only created, running, restarting or exited ones; repeatable',
     )
     .option('--format <template>', format)
     .addOption(always('--no-trunc', 'nothing is truncated'))
@@ -204,11 +200,8 @@ function addContainerVerbs(compose: CliCommand, runner: Runner): void {
     .passThroughOptions()
     .action(async (service: string, words: string[], flags: ComposeExecFlags) => {
       const command = words[0] === '--' ? words.slice(1) : words;
-      await runner.read((await import('./containers.ts')).runComposeExec, {
-        service,
-        command,
-        flags,
-      });
+      const { runComposeExec } = await import('./containers.ts');
+      await runner.read(runComposeExec, { service, command, flags });
     });
   compose
     .command('cp')
@@ -218,13 +211,9 @@ function addContainerVerbs(compose: CliCommand, runner: Runner): void {
     .option('--index <number>', 'the replica; else from the first, or to all')
     .action(async (source: string, target: string, flags: { index?: string }) => {
       const { copyHost: files } = await import('./platform/copy-host.ts');
-      const { projectDisk: disk } = await import('../stacks/platform/project-disk.ts');
-      const { archiveHost: archives } = await import('../volumes/platform/archive-host.ts');
-      const { dockerHost } = await import('../../platform/docker-host.ts');
-      await runner.read((await import('./containers.ts')).runComposeCp, {
-        disk,
-        archives,
-        docker: dockerHost(),
+      const { runComposeCp } = await import('./containers.ts');
+      await runner.read(runComposeCp, {
+        ...(await loadDeployPorts()),
         source,
         target,
         files,
@@ -249,10 +238,7 @@ function addImageVerbs(compose: CliCommand, runner: Runner): void {
     .option('-q, --quiet', 'print only failures')
     .action(async (services: string[], flags: BuildFlags) => {
       const { dockerHost } = await import('../../platform/docker-host.ts');
-      await runner.change((await import('./images.ts')).runComposeBuild, {
-        services,
-        flags,
-        docker: dockerHost(),
-      });
+      const { runComposeBuild } = await import('./images.ts');
+      await runner.change(runComposeBuild, { services, flags, docker: dockerHost() });
     });
 }

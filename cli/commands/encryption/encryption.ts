@@ -1,8 +1,7 @@
 import type { EncryptionStatus } from '../../../proto/http/encryption.ts';
 import { printable } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';
-import { CliError } from '../context.ts';
-import type { CommandContext, OutputFlags } from '../context.ts';
+import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, waitFor, type Observation } from '../waiter.ts';

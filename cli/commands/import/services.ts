@@ -3,7 +3,7 @@ import type { Service, Task } from '../../../proto/http/docker-objects.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type DaemonApi } from '../context.ts';
-import { apiPath, editsMax, isOutOfSequence, unlessNotFound } from '../resources.ts';
+import { apiPath, retryEdit, unlessNotFound } from '../resources.ts';
 import { waitUntil } from '../waiter.ts';
 import { hostnameOf, isRunning, list, mayRun, type Import } from './cluster.ts';
 import { joined } from './findings.ts';
@@ -47,7 +47,7 @@ export async function update(
   change: (service: Service) => ServiceSpec | undefined,
   signal: AbortSignal,
 ): Promise<void> {
-  for (let attempt = 1; ; attempt += 1) {
+  await retryEdit(async () => {
     const service = (await api.call(
       { method: 'GET', path: apiPath('services', ref) },
       signal,
@@ -55,16 +55,11 @@ export async function update(
     const body = change(service);
     if (body === undefined) return;
     const query = { version: String(service.Version.Index), registryAuthFrom: 'spec' };
-    try {
-      await api.call(
-        { method: 'POST', path: apiPath('services', service.ID, 'update'), query, body },
-        signal,
-      );
-      return;
-    } catch (error) {
-      if (!isOutOfSequence(error) || attempt === editsMax) throw error;
-    }
-  }
+    await api.call(
+      { method: 'POST', path: apiPath('services', service.ID, 'update'), query, body },
+      signal,
+    );
+  });
 }
 
 export async function remove(api: DaemonApi, path: string, signal: AbortSignal): Promise<void> {

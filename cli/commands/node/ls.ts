@@ -1,13 +1,11 @@
 import { renderNodeList, sortNodes } from './render/node-list.ts';
 import { readNode } from '../../render/views.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext, OutputFlags } from '../context.ts';
 import { askList, getInfo, printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 
-export interface NodeLsFlags {
+export interface NodeLsFlags extends OutputFlags {
   readonly quiet?: boolean;
-  readonly json?: boolean;
-  readonly format?: string;
 }
 
 /** `node ls`: prints a table of nodes, only their ids, or the API's JSON. */

@@ -3,7 +3,7 @@ import type { NodeSpec } from '../../../proto/http/docker-objects.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
-import { apiPath, editsMax, getNode, isOutOfSequence } from '../resources.ts';
+import { apiPath, getNode, retryEdit } from '../resources.ts';
 import { editPairs } from '../service/spec/service-edit.ts';
 
 export type NodeRoleName = 'manager' | 'worker';
@@ -71,7 +71,7 @@ export async function changeNode(
   { node, edit }: { readonly node: string; readonly edit: NodeEdit },
   signal: AbortSignal,
 ): Promise<boolean> {
-  for (let tries = 1; ; tries += 1) {
+  return await retryEdit(async () => {
     const current = await getNode(context, node, signal);
     const spec = current?.Spec;
     const changes = edit(spec);
@@ -79,11 +79,7 @@ export async function changeNode(
     const path = `${apiPath('nodes', current?.ID ?? '')}/update`;
     const query = { version: String(current?.Version?.Index ?? 0) };
     const body = { ...spec, ...changes };
-    try {
-      await context.api.call({ method: 'POST', path, query, body }, signal);
-      return true;
-    } catch (error) {
-      if (!isOutOfSequence(error) || tries >= editsMax) throw error;
-    }
-  }
+    await context.api.call({ method: 'POST', path, query, body }, signal);
+    return true;
+  });
 }

@@ -1,14 +1,12 @@
 import { shortId } from '../../../common/pure/ids.ts';
 import { renderServiceList, sortServices } from './render/service-list.ts';
 import { readService } from '../../render/views.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext, OutputFlags } from '../context.ts';
 import { askList, parseFilters, printJson } from '../resources.ts';
 
-export interface ListFlags {
+export interface ListFlags extends OutputFlags {
   readonly filter?: readonly string[];
   readonly quiet?: boolean;
-  readonly json?: boolean;
-  readonly format?: string;
 }
 
 /** `service ls`: prints a table of services, only their ids, or the API's JSON. */

@@ -101,37 +101,31 @@ function addUpdate(service: CliCommand, run: RunBody): void {
 }
 
 function addRollback(service: CliCommand, run: RunBody): void {
-  const rollback = service
-    .command('rollback')
+  addWaitOptions(service.command('rollback').acceptOption())
     .description('roll a service back to its previous spec')
-    .argument('<service>', 'name or id');
-  addWaitOptions(rollback.acceptOption());
-  rollback.action(async (name: string, flags: ServiceRollbackFlags) => {
-    const { runServiceRollback } = await import('./update.ts');
-    await run((context, signal) => runServiceRollback(context, { service: name, flags }, signal));
-  });
+    .argument('<service>', 'name or id')
+    .action(async (name: string, flags: ServiceRollbackFlags) => {
+      const { runServiceRollback } = await import('./update.ts');
+      await run((context, signal) => runServiceRollback(context, { service: name, flags }, signal));
+    });
 }
 
 function addPromote(service: CliCommand, run: RunBody): void {
-  const promote = service
-    .command('promote')
+  addWaitOptions(service.command('promote'))
     .description('end the canary of a service and continue its update')
-    .argument('<service>', 'name or id');
-  addWaitOptions(promote);
-  promote.action(async (name: string, flags: WaitFlags) => {
-    const { runServicePromote } = await import('./update.ts');
-    await run((context, signal) => runServicePromote(context, { service: name, flags }, signal));
-  });
+    .argument('<service>', 'name or id')
+    .action(async (name: string, flags: WaitFlags) => {
+      const { runServicePromote } = await import('./update.ts');
+      await run((context, signal) => runServicePromote(context, { service: name, flags }, signal));
+    });
 }
 
 function addScale(service: CliCommand, run: RunBody): void {
-  const scale = service
-    .command('scale')
+  addWaitOptions(service.command('scale'))
     .description('set the number of replicas of services')
-    .argument('<service=replicas...>', 'such as web=6');
-  addWaitOptions(scale);
-  scale.action(async (targets: string[], flags: WaitFlags) => {
-    const { runServiceScale } = await import('./scale.ts');
-    await run((context, signal) => runServiceScale(context, { targets, flags }, signal));
-  });
+    .argument('<service=replicas...>', 'such as web=6')
+    .action(async (targets: string[], flags: WaitFlags) => {
+      const { runServiceScale } = await import('./scale.ts');
+      await run((context, signal) => runServiceScale(context, { targets, flags }, signal));
+    });
 }

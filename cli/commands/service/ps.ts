@@ -11,13 +11,10 @@ import {
   parseFilters,
   printJson,
 } from '../resources.ts';
+import type { ListFlags } from './ls.ts';
 
-export interface ServicePsFlags {
-  readonly filter?: readonly string[];
-  readonly quiet?: boolean;
+export interface ServicePsFlags extends ListFlags {
   readonly trunc?: boolean;
-  readonly json?: boolean;
-  readonly format?: string;
 }
 
 export interface ServicePsArgs {

@@ -4,8 +4,8 @@ const fileSyntax = 'NAME or source=NAME[,target=…][,uid=…][,gid=…][,mode=0
 const networkSyntax = 'NAME or name=NAME[,alias=…][,driver-opt=KEY=VALUE]';
 
 /** Adds the options of every verb that may wait until a service has converged. */
-export function addWaitOptions(command: CliCommand): void {
-  command
+export function addWaitOptions(command: CliCommand): CliCommand {
+  return command
     .option('-d, --detach', 'do not wait until the service has converged')
     .option('-q, --quiet', 'wait without showing progress')
     .jsonOption('print the verdict as a line of JSON');

@@ -10,7 +10,7 @@ import { addLogOptions } from '../service/spec-options.ts';
 import type { CliCommand, RunBody } from '../../verbs.ts';
 import type { RollbackFlags } from './stacks.ts';
 import type { OutdatedFlags, StackUpdateFlags } from '../images/updates.ts';
-import { inProjectFolder, runOnProject } from '../compose/runner-options.ts';
+import { inProjectFolder, loadDeployPorts, runOnProject } from '../compose/runner-options.ts';
 import type { StackWaitFlags } from './wait.ts';
 
 /** Adds `deploy`, `outdated` and the verbs of `stack`. */
@@ -37,10 +37,7 @@ export function addStackVerbs(program: CliCommand, run: RunBody): void {
         .restoreOptions()
         .action(async (stack: string | undefined, flags: DeployFlags) => {
           const { runDeploy } = await import('./deploy.ts');
-          const { projectDisk: disk } = await import('./platform/project-disk.ts');
-          const { archiveHost: archives } = await import('../volumes/platform/archive-host.ts');
-          const { dockerHost } = await import('../../platform/docker-host.ts');
-          const args = { stack, flags, disk, archives, docker: dockerHost() };
+          const args = { ...(await loadDeployPorts()), stack, flags };
           const options = { ...flags, projectName: flags.projectName ?? stack };
           await runOnProject(run, options, (context, host, signal) =>
             runDeploy(context, { ...args, host }, signal),
@@ -61,10 +58,8 @@ export function addStackVerbs(program: CliCommand, run: RunBody): void {
     .jsonOption()
     .action(async (name: string | undefined, flags: OutdatedFlags) => {
       const { runOutdated } = await import('../images/updates.ts');
-      await inProjectFolder(
-        run,
-        'reads',
-      )((context, signal) => runOutdated(context, { stack: name, flags }, signal));
+      const runInFolder = inProjectFolder(run, 'reads');
+      await runInFolder((context, signal) => runOutdated(context, { stack: name, flags }, signal));
     });
 }
 
@@ -145,10 +140,10 @@ function addWaitVerb(stack: CliCommand, run: RunBody): void {
       const options = { ...flags, projectName: flags.projectName ?? name };
       if (name !== undefined && !(flags.file ?? flags.envFile ?? flags.projectDirectory)) {
         const host = (await import('../compose/platform/compose-host.ts')).composeHost();
-        return await inProjectFolder(
-          run,
-          'reads',
-        )((context, signal) => runStackWait(context, { stack: name, flags, host }, signal));
+        const runInFolder = inProjectFolder(run, 'reads');
+        return await runInFolder((context, signal) =>
+          runStackWait(context, { stack: name, flags, host }, signal),
+        );
       }
       await runOnProject(run, options, (context, host, signal) =>
         runStackWait(context, { stack: name, flags, host }, signal),

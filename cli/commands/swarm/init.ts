@@ -7,17 +7,14 @@ import { isClusterEncrypted } from '../cluster/up-encryption.ts';
 import { runUnlockKey } from './unlock.ts';
 import { checkClusterName, isClusterName } from '../../../common/pure/cluster/cluster-name.ts';
 import { getDocker } from '../resources.ts';
+import type { NodeFlags } from '../backups/cluster-restore.ts';
 
-export interface InitFlags {
+export interface InitFlags extends NodeFlags {
   readonly name?: string;
-  readonly advertiseAddr?: string;
-  readonly listenAddr: string;
-  readonly dataPathAddr?: string;
   readonly dataPathPort?: string;
   readonly defaultAddrPool?: readonly string[];
   readonly taskHistoryLimit?: string;
   readonly certExpiry?: string;
-  readonly availability: string;
   readonly forceNewCluster?: boolean;
   readonly autolock?: boolean;
   readonly encrypt?: boolean;

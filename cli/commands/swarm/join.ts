@@ -2,13 +2,10 @@ import { belowFloor } from '../../../common/pure/cluster/feature-levels.ts';
 import { readInfo } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { getDocker } from '../resources.ts';
+import type { NodeFlags } from '../backups/cluster-restore.ts';
 
-export interface JoinFlags {
+export interface JoinFlags extends NodeFlags {
   readonly token: string;
-  readonly advertiseAddr?: string;
-  readonly listenAddr: string;
-  readonly dataPathAddr?: string;
-  readonly availability: string;
 }
 
 /** `join`: joins this node to a swarm and prints its role. */

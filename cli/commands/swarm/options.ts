@@ -62,13 +62,11 @@ function addDaemon(program: CliCommand): void {
 }
 
 function addInit(program: CliCommand, run: RunBody): void {
-  program
+  const init = program
     .command('init')
     .description('start a swarm with this node as its first manager')
-    .option('--name <name>', "name of the cluster (default: the context's, or else the host name)")
-    .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
-    .option('--listen-addr <address>', listenHelp, defaultListenAddress)
-    .option('--data-path-addr <address>', dataPathHelp)
+    .option('--name <name>', "name of the cluster (default: the context's, or else the host name)");
+  addAddressOptions(init)
     .option('--data-path-port <port>', 'UDP port for overlay traffic on all nodes (default 4789)')
     .repeatableOption('--default-addr-pool <cidr>', 'addresses for networks (repeatable)')
     .option('--cert-expiry <duration>', 'lifetime of node certificates (default 2160h)')
@@ -92,9 +90,15 @@ function addInit(program: CliCommand, run: RunBody): void {
     });
 }
 
-export const listenHelp = 'address that the manager listens on; the port after it is used too';
-export const dataPathHelp =
-  'address or interface for overlay traffic (default: the advertised address)';
+/** Adds the addresses that a node gets when it enters a cluster. */
+export function addAddressOptions(command: CliCommand): CliCommand {
+  const listenHelp = 'address that the manager listens on; the port after it is used too';
+  const dataPathHelp = 'address or interface for overlay traffic (default: the advertised address)';
+  return command
+    .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
+    .option('--listen-addr <address>', listenHelp, defaultListenAddress)
+    .option('--data-path-addr <address>', dataPathHelp);
+}
 
 export function availabilityOption(): Option {
   const states = ['active', 'pause', 'drain'];
@@ -104,14 +108,12 @@ export function availabilityOption(): Option {
 }
 
 function addJoin(program: CliCommand, run: RunBody): void {
-  program
+  const join = program
     .command('join')
     .description('join a swarm as a worker or a manager, depending on the token')
     .argument('<manager...>', 'addresses of managers, tried in turn, such as 10.0.0.1:2377')
-    .requiredOption('--token <token>', 'what "shoal join-token" prints on a manager')
-    .option('--advertise-addr <address>', 'address (with optional port) that other nodes use')
-    .option('--listen-addr <address>', listenHelp, defaultListenAddress)
-    .option('--data-path-addr <address>', dataPathHelp)
+    .requiredOption('--token <token>', 'what "shoal join-token" prints on a manager');
+  addAddressOptions(join)
     .addOption(availabilityOption())
     .action(async (managers: string[], flags: JoinFlags) => {
       const { runJoin } = await import('./join.ts');

@@ -42,11 +42,8 @@ export async function openPackages(
     known.has(architecture) || runtimePins.has(architecture)
       ? undefined
       : unsupported(architecture);
-  const read = (architecture: string): Promise<Uint8Array> => {
-    const bytes = known.get(architecture) ?? buildOwnPackage(version, architecture, signal);
-    known.set(architecture, bytes);
-    return bytes;
-  };
+  const read = (architecture: string): Promise<Uint8Array> =>
+    known.getOrInsertComputed(architecture, () => buildOwnPackage(version, architecture, signal));
   return { version, missing, read };
 }
 

@@ -25,12 +25,11 @@ export function openSsh(commandLine?: string, prompt?: PasswordPrompt): Ssh & Di
   const clients = new Map<string, ApiClient>();
   return {
     run: (destination, script, signal) => runAsRoot(logins, destination, script, signal),
-    api: (destination) => {
-      const client =
-        clients.get(destination) ?? new ApiClient(sshTransport(`ssh://${destination}`, logins));
-      clients.set(destination, client);
-      return client;
-    },
+    api: (destination) =>
+      clients.getOrInsertComputed(
+        destination,
+        () => new ApiClient(sshTransport(`ssh://${destination}`, logins)),
+      ),
     addressOf: (destination, signal) => addressOf(logins, destination, signal),
     needsPassword: (destination) => logins.needsPassword(destination),
     disconnect: (destination) => {

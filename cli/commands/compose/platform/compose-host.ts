@@ -8,11 +8,8 @@ const fs = process.getBuiltinModule('node:fs');
 export function composeHost(): ComposeHost {
   // A command reads its project several times, but a pipe has its content only once.
   const files = new Map<string, Uint8Array>();
-  const readOnce: ComposeHost['read'] = (path, bytesMax) => {
-    const bytes = files.get(path) ?? read(path, bytesMax);
-    files.set(path, bytes);
-    return bytes;
-  };
+  const readOnce: ComposeHost['read'] = (path, bytesMax) =>
+    files.getOrInsertComputed(path, () => read(path, bytesMax));
   return { directory: workingDirectory(), variable: readVariable, isFile, read: readOnce };
 }
 

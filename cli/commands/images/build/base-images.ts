@@ -45,8 +45,9 @@ export class BaseImages {
   /** With `isPulled`, the engine's copy does not count. */
   find(image: string, isPulled: boolean, signal: AbortSignal): Promise<BaseImage> {
     const key = `${isPulled} ${image}`;
-    const found = this.#found.get(key) ?? this.#identify(image, isPulled, signal);
-    this.#found.set(key, found);
+    const found = this.#found.getOrInsertComputed(key, () =>
+      this.#identify(image, isPulled, signal),
+    );
     return this.#guesses.get(key) ?? found;
   }
 

@@ -145,13 +145,12 @@ export class ImageSender implements AsyncDisposable {
 
   #uploadOf(push: Push): Upload {
     const { image, tag } = push;
-    const progress = this.#progress.get(image.id) ?? {
+    const progress = this.#progress.getOrInsertComputed(image.id, () => ({
       tag,
       activity: '',
       sentBytes: 0,
       replacedBytes: 0,
-    };
-    this.#progress.set(image.id, progress);
+    }));
     return { ...push, progress };
   }
 
@@ -165,8 +164,7 @@ export class ImageSender implements AsyncDisposable {
         ? 'whole'
         : 'layers';
     };
-    const way = this.#ways.get(image.id) ?? choose();
-    this.#ways.set(image.id, way);
+    const way = this.#ways.getOrInsertComputed(image.id, choose);
     way.catch(() => this.#ways.delete(image.id));
     return way;
   }
@@ -179,8 +177,9 @@ export class ImageSender implements AsyncDisposable {
   ): Promise<boolean | undefined> {
     if (id === image.id) return true;
     // Only an admin may read the manager's engine.
-    const found = this.#copies.get(id) ?? findCopy(this.#context.api, id, signal);
-    this.#copies.set(id, found);
+    const found = this.#copies.getOrInsertComputed(id, () =>
+      findCopy(this.#context.api, id, signal),
+    );
     const copy = await unlessRefused(found).catch((error: unknown) => {
       this.#copies.delete(id);
       throw error;

@@ -66,8 +66,7 @@ export class LayerSender implements AsyncDisposable {
   /** Begins to send an image's layers, and moves no tag. After a failure, `push` begins again. */
   stage(upload: Upload, signal: AbortSignal): Promise<void> {
     const { id } = upload.image;
-    const staged = this.#staged.get(id) ?? this.#stage(upload, 1, signal);
-    this.#staged.set(id, staged);
+    const staged = this.#staged.getOrInsertComputed(id, () => this.#stage(upload, 1, signal));
     // A fault during the builds may be over when the push begins.
     staged.catch(() => this.#staged.get(id) === staged && this.#staged.delete(id));
     return staged;

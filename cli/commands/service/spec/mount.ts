@@ -1,13 +1,6 @@
 import { usageError } from '../../context.ts';
 import { parseFields } from './csv.ts';
-
-/** A mount of the API's container spec. */
-export interface MountSpec {
-  readonly Type: string;
-  readonly Source?: string;
-  readonly Target: string;
-  readonly ReadOnly?: boolean;
-}
+import type { Mount } from '../../../../proto/http/docker-specs.ts';
 
 const types: readonly string[] = ['bind', 'volume', 'tmpfs'];
 
@@ -23,7 +16,7 @@ const fieldNames: Readonly<Record<string, string>> = {
 };
 
 /** Reads one `--mount`, such as `type=volume,source=data,target=/data,readonly`. The type is `volume` unless given. */
-export function parseMount(text: string): MountSpec {
+export function parseMount(text: string): Mount {
   const fields = new Map<string, string | undefined>();
   for (const [key, value] of parseFields('--mount', text)) {
     const name = Object.hasOwn(fieldNames, key) ? fieldNames[key] : undefined;
@@ -40,7 +33,7 @@ export function parseMount(text: string): MountSpec {
   return buildMount(text, fields);
 }
 
-function buildMount(text: string, fields: ReadonlyMap<string, string | undefined>): MountSpec {
+function buildMount(text: string, fields: ReadonlyMap<string, string | undefined>): Mount {
   const type = fields.get('type') ?? 'volume';
   const source = fields.get('source') ?? '';
   const target = fields.get('target') ?? '';

@@ -1,14 +1,6 @@
 import { usageError } from '../../context.ts';
 import { parseFields } from './csv.ts';
-
-/** A port of the API's endpoint spec. */
-export interface PortSpec {
-  readonly Protocol: string;
-  readonly TargetPort: number;
-  /** When omitted, the cluster allocates a published port. */
-  readonly PublishedPort?: number;
-  readonly PublishMode: string;
-}
+import type { Port } from '../../../../proto/http/docker-specs.ts';
 
 const protocols: readonly string[] = ['tcp', 'udp', 'sctp'];
 const modes: readonly string[] = ['ingress', 'host'];
@@ -18,11 +10,11 @@ const portMax = 65_535;
  * Reads one `--publish`: short `[published:]target[/protocol]`, ranges of equal length included, or long
  * `published=8080,target=80,protocol=tcp,mode=ingress`.
  */
-export function parsePublish(text: string): readonly PortSpec[] {
+export function parsePublish(text: string): readonly Port[] {
   return text.includes('=') ? [parseLong(text)] : parseShort(text);
 }
 
-function parseLong(text: string): PortSpec {
+function parseLong(text: string): Port {
   const fields = parseFields('--publish', text);
   for (const key of fields.keys()) {
     if (!['published', 'target', 'protocol', 'mode'].includes(key)) {
@@ -43,7 +35,7 @@ function parseLong(text: string): PortSpec {
   };
 }
 
-function parseShort(text: string): readonly PortSpec[] {
+function parseShort(text: string): readonly Port[] {
   const [ports = '', protocol = 'tcp', ...more] = text.split('/');
   const parts = ports.split(':');
   if (more.length > 0 || parts.length > 2) {

@@ -16,7 +16,7 @@ import { usageError } from '../../context.ts';
 import { hostOptionLabelsOf, type HostOptionFlags } from './host-options.ts';
 import { editMode } from './mode.ts';
 import { parseMount } from './mount.ts';
-import { parsePublish, type PortSpec } from './publish.ts';
+import { parsePublish } from './publish.ts';
 import {
   containerFields,
   type Draft,
@@ -245,7 +245,7 @@ function isSamePort(removed: RemovedPort, port: Sparse<Port>): boolean {
  * True when an added port has the same published port and protocol as an existing one, and so
  * replaces it.
  */
-function isReplacedBy(port: Sparse<Port>, added: PortSpec): boolean {
+function isReplacedBy(port: Sparse<Port>, added: Port): boolean {
   return (
     added.PublishedPort !== undefined &&
     port?.PublishedPort === added.PublishedPort &&
