@@ -8,16 +8,14 @@ import { measureDisks } from './disk/measure-disks.ts';
 import { ThresholdWatch } from './disk/threshold-watch.ts';
 import type { DiskOwner } from './disk/disk-owner.ts';
 
-export interface DiskUsePorts {
+export interface DiskParts {
   /** Without it, the node cannot say what uses its disks. */
   readonly walkDirectory?: WalkDirectory;
   /** `shortage` is set while the node refuses changes for lack of space. */
   readonly dataRoot?: { readonly shortage: string | undefined };
-}
-
-interface DiskParts extends DiskUsePorts {
   readonly hostname: string;
   readonly room: DiskOwner;
+  /** Without it, the node removes no images. */
   readonly imageStore?: ImageStore | undefined;
   /** The worker's directory under the data root. */
   readonly directory: string;

@@ -1,4 +1,3 @@
-import type { Clock } from '../common/ports/clock.ts';
 import type { Commands } from '../common/ports/commands.ts';
 import type { Compression } from '../common/ports/compression.ts';
 import type { Disk } from '../common/ports/disk.ts';
@@ -9,21 +8,18 @@ import type { HostGauges } from '../common/ports/host-gauges.ts';
 import type { HostMemory } from '../common/ports/host-memory.ts';
 import type { HostSockets } from '../common/ports/host-sockets.ts';
 import type { ImageArchives } from '../common/ports/image-archives.ts';
-import type { ImageStore } from '../common/ports/image-store.ts';
-import type { Log } from '../common/ports/log.ts';
 import type { Metrics } from '../common/ports/metrics.ts';
 import type { ResolverFiles } from '../common/ports/resolver-files.ts';
-import type { RpcChannel, RpcHandler } from '../common/ports/rpc.ts';
+import type { RpcHandler } from '../common/ports/rpc.ts';
 import type { StreamHandler } from '../common/ports/streams.ts';
 import type { TaskFiles } from '../common/ports/task-files.ts';
 import type { TaskSockets } from '../common/ports/task-sockets.ts';
 import { Capability } from '../common/pure/cluster/capabilities.ts';
-import type { ShoalError } from '../common/pure/errors.ts';
 import type { NodeId } from '../common/pure/ids.ts';
 import type { Random } from '../common/pure/random.ts';
-import type { EndpointSet, SessionMessage, Topology } from '../proto/gen/dispatcher.ts';
+import type { EndpointSet, Topology } from '../proto/gen/dispatcher.ts';
 import { newJournalRecord } from '../proto/gen/node.ts';
-import type { NodeDescription, Machine } from '../proto/gen/objects.ts';
+import type { NodeDescription } from '../proto/gen/objects.ts';
 import { challengeChecksHandlers } from '../proto/rpc/certificates.ts';
 import { addressChecksHandlers } from '../proto/rpc/floating.ts';
 import { routeReportsHandlers } from '../proto/rpc/routes.ts';
@@ -34,7 +30,7 @@ import {
   listenerReportsHandlers,
   usageReportsHandlers,
 } from '../proto/rpc/usage.ts';
-import { Agent, type AgentParts } from './agent/agent.ts';
+import { Agent, type AgentParts, type ManagerLink } from './agent/agent.ts';
 import { CallServer } from './agent/call-server.ts';
 import { CertificateFollower } from './agent/certificate-follower.ts';
 import { IngressPorts } from './agent/ingress-ports.ts';
@@ -53,10 +49,9 @@ import { ImageCollector } from './images/pulled/image-collector.ts';
 import { PulledImages } from './images/pulled/pulled-images.ts';
 import { HeldImages } from './images/pushed/held-images.ts';
 import { imageServer, type ImageServer } from './images/pushed/image-server.ts';
-import { newDiskWatch, type DiskUsePorts } from './disk-wiring.ts';
+import { newDiskWatch, type DiskParts } from './disk-wiring.ts';
 import { BuildCache } from './disk/build-cache.ts';
 import { buildRoom } from './disk/build-room.ts';
-import type { DiskOwner } from './disk/disk-owner.ts';
 import type { DiskUse } from './disk/disk-use.ts';
 import { newFloating } from './floating-wiring.ts';
 import type { FloatingHost } from './floating/port.ts';
@@ -92,16 +87,13 @@ import { keptLogsHandlers } from '../proto/rpc/logs.ts';
 import { newLogKeeping, type LogKeeping } from './log-wiring.ts';
 import { forLastRelease } from '../common/pure/cluster/last-release.ts';
 
-export interface WorkerParts extends VolumePorts, DiskUsePorts {
+export interface WorkerParts extends VolumePorts, DiskParts, ManagerLink {
   readonly nodeId: NodeId;
-  readonly hostname: string;
   readonly engine: EngineApi;
   /** Absent only where no image is ever pushed, as in the simulator. */
   readonly engineImages?: EngineImages | undefined;
   /** Without it, pushed images are only in the engine. */
   readonly imageArchives?: ImageArchives | undefined;
-  /** Without it, the node removes no images. */
-  readonly imageStore?: ImageStore | undefined;
   /** Absent only where no history is kept, as in the simulator. */
   readonly gauges?: HostGauges | undefined;
   /** Without it, tasks wait for an engine that is down, or that refuses their containers. */
@@ -125,16 +117,11 @@ export interface WorkerParts extends VolumePorts, DiskUsePorts {
   readonly routeCertificates?: RouteCertificates | undefined;
   readonly disk: Disk;
   readonly compression: Compression;
-  readonly room: DiskOwner;
   readonly probeDisks: DiskProbe;
   readonly files: TaskFiles;
   /** Absent only where no container resolves a name, as in the simulator. */
   readonly resolverFiles?: ResolverFiles | undefined;
-  /** The worker's directory under the data root. */
-  readonly directory: string;
-  readonly clock: Clock;
   readonly random: Random;
-  readonly log: Log;
   readonly metrics?: Metrics | undefined;
   readonly hostNetworks: HostNetworks;
   /** The port on which the node listens while it is a manager. */
@@ -143,18 +130,6 @@ export interface WorkerParts extends VolumePorts, DiskUsePorts {
   readonly callHandlers?: readonly RpcHandler[] | undefined;
   /** The byte streams that other nodes may open to this node. */
   readonly streamHandlers?: readonly StreamHandler[] | undefined;
-  readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
-  readonly replaceManager?: (signal: AbortSignal) => Promise<void>;
-  readonly describe: (description: NodeDescription) => NodeDescription;
-  /**
-   * Called with the node's record and the manager list at the start of each session and whenever
-   * they change.
-   */
-  readonly heard?: (message: SessionMessage) => void;
-  /** Called with the error that ended a session or prevented one from opening. */
-  readonly sessionEnded?: (error: ShoalError) => void;
-  /** The machine that asks for the session. */
-  readonly machine?: (() => Machine | undefined) | undefined;
 }
 
 /**
@@ -224,9 +199,9 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       addressError = addressErrorOf(described);
       return { ...withFeatures(described, networks, servers), listeners: served.listeners?.report };
     },
-    ...(parts.heard === undefined ? {} : { heard: parts.heard }),
+    heard: parts.heard,
     machine: parts.machine,
-    ...(parts.sessionEnded === undefined ? {} : { sessionEnded: parts.sessionEnded }),
+    sessionEnded: parts.sessionEnded,
   });
   agent.start();
   return agent;

@@ -2,6 +2,7 @@
 import type * as Node from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import type { CommandResult } from '../ports/commands.ts';
+import { unlessThrown } from '../pure/errors.ts';
 
 // An `import` would slow down the start of every CLI command.
 const node = (): typeof Node => process.getBuiltinModule('node:child_process');
@@ -91,4 +92,9 @@ export function startProgram<const Io extends Stdio = 'pipe'[]>(
   );
   const ended = Promise.race([failed, closed]);
   return Object.assign(child, { closed, ended }) as RunningProgram<Io>;
+}
+
+/** Signals a process, or the group `-pid`. It is no error if the target has just ended. */
+export function signalProcess(pid: number, name: NodeJS.Signals): void {
+  unlessThrown(() => process.kill(pid, name));
 }

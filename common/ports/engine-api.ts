@@ -17,8 +17,8 @@ import type { HostOptions } from '../pure/labels/host-options.ts';
  * All but the first carry the HTTP status in `fields.statusCode`.
  */
 export interface EngineApi {
-  /** Checks that the engine is up, and returns its newest API version. */
-  ping(signal: AbortSignal): Promise<EnginePing>;
+  /** Checks that the engine is up. */
+  ping(signal: AbortSignal): Promise<void>;
   version(signal: AbortSignal): Promise<EngineVersion>;
   info(signal: AbortSignal): Promise<EngineInfo>;
   /** Plugins from `docker plugin install`. `info` lists them only in part. */
@@ -122,12 +122,6 @@ export type EngineFilters = Readonly<Record<string, readonly string[]>>;
 
 /** A map of strings, such as labels. */
 export type StringMap = Readonly<Record<string, string>>;
-
-export interface EnginePing {
-  /** The engine's newest API version, such as `1.41`. */
-  readonly ApiVersion: string;
-  readonly OSType: string;
-}
 
 export interface EngineVersion {
   readonly Version: string;

@@ -1,4 +1,4 @@
-type Chunks = AsyncIterable<Uint8Array>;
+export type Chunks = AsyncIterable<Uint8Array>;
 
 /** One encoding of a layer, or an image's config. */
 export interface LayerBlob {

@@ -13,6 +13,4 @@ export type LogFields = Readonly<Record<string, unknown>>;
 export interface Log {
   /** Writes one log line. `message` is constant text; variable data goes into `fields`. */
   at(level: LogLevel, message: string, fields?: LogFields): void;
-  /** Returns a child log that adds `fields` to every line. */
-  with(fields: LogFields): Log;
 }

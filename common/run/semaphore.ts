@@ -5,9 +5,7 @@ export interface Permit {
   end(): void;
 }
 
-interface Waiting {
-  readonly give: (permit: Permit) => void;
-}
+type Waiting = (permit: Permit) => void;
 
 export interface SemaphoreOptions {
   readonly clock: Clock;
@@ -33,11 +31,6 @@ export class Semaphore {
     this.#options = options;
   }
 
-  /** Number of callers that wait for a permit. */
-  get waiting(): number {
-    return this.#urgent.size + this.#others.size;
-  }
-
   /**
    * Waits for a permit, which the caller must release with `end`.
    * @throws the reason of `signal`; no permit is held then
@@ -46,11 +39,10 @@ export class Semaphore {
     signal.throwIfAborted();
     if (this.#taken < this.#options.width) return this.#begin();
     const { promise, resolve, reject } = Promise.withResolvers<Permit>();
-    const waiting: Waiting = { give: resolve };
     const queue = isUrgent ? this.#urgent : this.#others;
-    queue.add(waiting);
+    queue.add(resolve);
     const onAbort = (): void => {
-      if (queue.delete(waiting)) reject(signal.reason);
+      if (queue.delete(resolve)) reject(signal.reason);
     };
     signal.addEventListener('abort', onAbort, { once: true });
     try {
@@ -83,7 +75,7 @@ export class Semaphore {
       if (first === undefined) return;
       this.#urgent.delete(first);
       this.#others.delete(first);
-      first.give(this.#begin());
+      first(this.#begin());
     }
   }
 }

@@ -1,3 +1,4 @@
+import { addTo } from '../../common/pure/counts.ts';
 import { PublishMode, type PortConfig, type PortProtocol } from '../../proto/gen/specs.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import { portName } from './spaces.ts';
@@ -24,16 +25,10 @@ export class HostPorts {
   /** Re-indexes a service; `service` is undefined if it was deleted. */
   update(id: string, service: ServiceRow | undefined): void {
     const names = service?.current.spec.endpoint?.ports.filter(isNamed).map(nameOf) ?? [];
-    for (const name of this.#ofService.get(id) ?? []) this.#count(name, -1);
-    for (const name of names) this.#count(name, 1);
+    for (const name of this.#ofService.get(id) ?? []) addTo(this.#counts, name, -1);
+    for (const name of names) addTo(this.#counts, name, 1);
     if (names.length === 0) this.#ofService.delete(id);
     else this.#ofService.set(id, names);
-  }
-
-  #count(name: string, change: 1 | -1): void {
-    const count = (this.#counts.get(name) ?? 0) + change;
-    if (count === 0) this.#counts.delete(name);
-    else this.#counts.set(name, count);
   }
 }
 

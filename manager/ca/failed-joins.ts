@@ -61,8 +61,7 @@ export class FailedJoinDecider implements Decider {
   #leftMs(row: NodeRow, { clusterMs, nowMs }: DecideTime): number {
     const leftMs = row.createdAtMs + limits.failedJoinMs - clusterMs;
     if (leftMs > 0) return leftMs;
-    const sinceMs = this.#overdueAtMs.get(row) ?? nowMs;
-    this.#overdueAtMs.set(row, sinceMs);
+    const sinceMs = this.#overdueAtMs.getOrInsert(row, nowMs);
     return sinceMs + graceMs - nowMs;
   }
 }

@@ -1,3 +1,4 @@
+import { addTo } from '../../common/pure/counts.ts';
 import { newGenericResource, type GenericResource } from '../../proto/gen/specs.ts';
 
 /** The amount of each generic resource that tasks have reserved on one node. */
@@ -9,12 +10,7 @@ export function hold(
   resources: readonly GenericResource[],
   sign: 1 | -1,
 ): void {
-  for (const resource of resources) {
-    const key = keyOf(resource);
-    const count = (held.get(key) ?? 0) + sign * resource.count;
-    if (count === 0) held.delete(key);
-    else held.set(key, count);
-  }
+  for (const resource of resources) addTo(held, keyOf(resource), sign * resource.count);
 }
 
 /** Picks free resources for one task, in the order in which the node lists them. Returns undefined when too few are free. */

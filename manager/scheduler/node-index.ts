@@ -1,5 +1,5 @@
-import { asId } from '../../common/pure/ids.ts';
-import type { TaskId } from '../../common/pure/ids.ts';
+import { addTo } from '../../common/pure/counts.ts';
+import { asId, type TaskId } from '../../common/pure/ids.ts';
 import { Table as TableName, TaskState } from '../../proto/gen/objects.ts';
 import { buildIndex, type DerivedIndex } from '../store/decider.ts';
 import type { StoreEvent } from '../store/events.ts';
@@ -12,7 +12,7 @@ import { hold, type HeldResources } from './generic-resources.ts';
 import { hostPortKey, hostPortsOf } from './host-port.ts';
 import { Ranking, type Rank } from './ranking.ts';
 import { RecentFailures } from './recent-failures.ts';
-import { addTo, ServiceCounts } from './service-counts.ts';
+import { ServiceCounts } from './service-counts.ts';
 import type { NodeScore } from './node-score.ts';
 import { UnplacedTaskIndex, type UnplacedGroup } from './unplaced-tasks.ts';
 import { Vacancies } from './vacancies.ts';
@@ -133,10 +133,10 @@ export class NodeIndex implements DerivedIndex {
     for (const rank of this.#ranking.inOrder()) {
       const serviceTasks = (counts?.get(rank.id) ?? 0) - (replaced?.get(rank.id) ?? 0);
       if (serviceTasks === 0) yield* this.#score(rank, serviceId);
-      else groupOf(later, serviceTasks).push(rank);
+      else later.getOrInsertComputed(serviceTasks, () => []).push(rank);
     }
     for (const serviceTasks of [...later.keys()].toSorted((left, right) => left - right)) {
-      for (const rank of groupOf(later, serviceTasks)) yield* this.#score(rank, serviceId);
+      for (const rank of later.getOrInsert(serviceTasks, [])) yield* this.#score(rank, serviceId);
     }
     return undefined;
   }
@@ -194,8 +194,7 @@ export class NodeIndex implements DerivedIndex {
   }
 
   #count(task: TaskRow, sign: 1 | -1): void {
-    const load = this.#loads.get(task.nodeId) ?? newLoad(noLoad);
-    this.#loads.set(task.nodeId, load);
+    const load = this.#loads.getOrInsertComputed(task.nodeId, () => newLoad(noLoad));
     count(load, task, sign);
     if (isMeantToRun(task)) {
       this.#ranking.touch(task.nodeId);
@@ -236,14 +235,6 @@ function count(load: Load, task: TaskRow, sign: 1 | -1): void {
   for (const port of hostPortsOf(spec)) addTo(load.hostPorts, hostPortKey(port), sign);
   if (!isMeantToRun(task)) return;
   load.tasks += sign;
-}
-
-function groupOf(groups: Map<number, Rank[]>, key: number): Rank[] {
-  const found = groups.get(key);
-  if (found !== undefined) return found;
-  const group: Rank[] = [];
-  groups.set(key, group);
-  return group;
 }
 
 function isMeantToRun(task: TaskRow): boolean {

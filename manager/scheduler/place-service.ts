@@ -213,9 +213,7 @@ class PlacedOn implements Nodes {
       this.placed.push(one);
       const { genericResources } = one;
       const task = genericResources.length === 0 ? one.task : { ...one.task, genericResources };
-      const tasks = this.#tasks.get(one.node.id);
-      if (tasks === undefined) this.#tasks.set(one.node.id, [task]);
-      else tasks.push(task);
+      this.#tasks.getOrInsert(one.node.id, []).push(task);
     }
   }
 }

@@ -52,8 +52,7 @@ export class RecentFailures {
     if (!hasCrashed(task) || task.slot === 0 || task.nodeId === '') return;
     this.#pass(task.appliedAtMs);
     if (!this.#isRecent(task.appliedAtMs)) return;
-    const nodes = this.#services.get(task.serviceId) ?? new Map<string, NodeFailures>();
-    this.#services.set(task.serviceId, nodes);
+    const nodes = this.#services.getOrInsertComputed(task.serviceId, () => new Map());
     nodes.set(task.nodeId, withFailure(nodes.get(task.nodeId), task));
   }
 

@@ -1,3 +1,4 @@
+import { addTo } from '../../common/pure/counts.ts';
 import type { TaskRow } from '../store/rows.ts';
 
 /** Task counts per service and node. Zero counts are not stored. */
@@ -23,11 +24,4 @@ export class ServiceCounts {
   clear(): void {
     this.#services.clear();
   }
-}
-
-/** Changes one count of a map, and deletes it at zero. */
-export function addTo(counts: Map<string, number>, key: string, sign: 1 | -1): void {
-  const count = (counts.get(key) ?? 0) + sign;
-  if (count === 0) counts.delete(key);
-  else counts.set(key, count);
 }

@@ -1,3 +1,4 @@
+import { addTo } from '../../common/pure/counts.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -8,7 +9,6 @@ import { readyFilter } from './filters/ready.ts';
 import { noLoad, withTasks, type NodeIndex, type NodeLoad } from './node-index.ts';
 import { isNearlyFull } from './node-score.ts';
 import { demandOf } from './place-group.ts';
-import { addTo } from './service-counts.ts';
 import { labelValue } from './spread.ts';
 import { unreachedNodes } from '../specs/nodes/paths.ts';
 import { describeImpairment, healthOf } from '../lifecycle/node-health.ts';
@@ -181,12 +181,10 @@ export class ServiceSpread {
   #groupsOf(node: NodeRow): readonly string[] {
     const preferences = this.#demand.spec.placement?.spreadPreferences ?? [];
     if (preferences.length === 0) return [node.id];
-    const known = this.#groups.get(node);
-    if (known !== undefined) return known;
-    const values = preferences.map((path) => labelValue(node, path));
-    const groups = [...values.map((_, at) => JSON.stringify(values.slice(0, at + 1))), node.id];
-    this.#groups.set(node, groups);
-    return groups;
+    return this.#groups.getOrInsertComputed(node, () => {
+      const values = preferences.map((path) => labelValue(node, path));
+      return [...values.map((_, at) => JSON.stringify(values.slice(0, at + 1))), node.id];
+    });
   }
 
   #count(node: NodeRow, sign: 1 | -1): void {

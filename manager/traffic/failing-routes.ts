@@ -82,13 +82,12 @@ export class FailingRoutes {
     const name = traffic.route;
     if (namedRoute(view, serviceId, name) === undefined) return;
     const key = `${serviceId} ${name}`;
-    const route: Watched = this.#routes.get(key) ?? {
+    const route = this.#routes.getOrInsertComputed(key, () => ({
       serviceId,
       name,
       judgedMs: -Infinity,
       recoveredMs: -Infinity,
-    };
-    this.#routes.set(key, route);
+    }));
     route.streak = servedIn(traffic) > 0 ? undefined : extended(route.streak, traffic, nowMs);
     if (nowMs - route.judgedMs >= momentMs) this.#share(view, route, nowMs);
   }

@@ -31,8 +31,7 @@ export class TrafficTable implements TrafficView {
 
   /** @param report has passed `clampReport` */
   record({ nodeId, source }: TrafficOrigin, report: TrafficReport, nowMs: number): TrafficChange {
-    const node = this.#nodes.get(nodeId) ?? new NodeFigures();
-    this.#nodes.set(nodeId, node);
+    const node = this.#nodes.getOrInsertComputed(nodeId, () => new NodeFigures());
     return node.record(source, report, nowMs);
   }
 
@@ -55,19 +54,17 @@ export class TrafficTable implements TrafficView {
     const isWindow = windowMs > 0 && windowMs <= trafficWindowMsMax;
     invariant(isWindow || windowMs === Infinity, 'a traffic window must be one that is kept');
     const byVersion = new Map<number, TrafficFigures>();
-    const byNode = new Map<NodeId, TrafficFigures>();
     let lastActiveMs: number | undefined;
-    for (const [nodeId, node] of this.#nodes) {
+    for (const node of this.#nodes.values()) {
       for (const { route, version, series } of node.services.get(serviceId)?.values() ?? []) {
         if (route !== (query.route ?? route) || versions?.(version) === false) continue;
         const figures = series.figures(node.endMs(nowMs), windowMs);
         byVersion.set(version, addFigures(byVersion.get(version) ?? noTraffic, figures));
-        byNode.set(nodeId, addFigures(byNode.get(nodeId) ?? noTraffic, figures));
         lastActiveMs = Math.max(lastActiveMs ?? -Infinity, series.isOpen ? nowMs : series.lastMs);
       }
     }
     const sum = [...byVersion.values()].reduce(addFigures, noTraffic);
-    return { sum, byVersion, byNode, lastActiveMs, ...this.#coverage(view, query) };
+    return { sum, byVersion, lastActiveMs, ...this.#coverage(view, query) };
   }
 
   #coverage(

@@ -69,8 +69,6 @@ export interface TrafficReading {
   /** While `isComplete` is false, the figures are only lower bounds, and zero does not mean idle. */
   readonly sum: TrafficFigures;
   readonly byVersion: ReadonlyMap<number, TrafficFigures>;
-  /** By the node whose proxy took the requests. A node can lie within the limits of one proxy. */
-  readonly byNode: ReadonlyMap<NodeId, TrafficFigures>;
   /** True when every node that is not down has reported throughout the window. Totals only need them to report now. */
   readonly isComplete: boolean;
   readonly gaps: ReadonlyMap<NodeId, TrafficGap>;

@@ -66,7 +66,7 @@ async function main(argv: readonly string[]): Promise<number> {
     process.stderr.write(`shoal daemon: ${error.message}\n`);
     return configErrorExitCode;
   }
-  const { log } = processLog(config.logLevel, { node: config.hostname });
+  const log = processLog(config.logLevel, { node: config.hostname });
   for (const warning of config.warnings) log.at('warn', 'an option needs attention', { warning });
   using stop = new StopSignals(log);
   try {

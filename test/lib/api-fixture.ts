@@ -12,10 +12,7 @@ import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { FakeNodeControl } from './fakes/fake-cluster.ts';
 import { VirtualClock } from './fakes/virtual-clock.ts';
 
-export const silentLog: Log = {
-  at: () => undefined,
-  with: () => silentLog,
-};
+export const silentLog: Log = { at: () => undefined };
 
 export const productInfo: ProductInfo = {
   version: '1.2.3',

@@ -4,7 +4,6 @@ import { isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
-import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import type { NetworkSink } from '../../proto/ports/network-sink.ts';
@@ -13,6 +12,7 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { DataPlaneFacts } from '../../proto/gen/diagnosis.ts';
+import { Session, type SessionServers, type Intent, type SessionSink } from './session.ts';
 import { reportOf, statusIn } from './task-reports.ts';
 import type { Assignment, NodeNetwork, SessionMessage } from '../../proto/gen/dispatcher.ts';
 import {
@@ -20,10 +20,11 @@ import {
   Impairment,
   type StandbyReport,
   type VolumeInventory,
+  type NodeDescription,
+  type TaskStatus,
+  type Machine,
 } from '../../proto/gen/objects.ts';
-import type { NodeDescription, TaskStatus, Machine } from '../../proto/gen/objects.ts';
-import { newJournalRecord } from '../../proto/gen/node.ts';
-import type { JournalMark, PortFailure } from '../../proto/gen/node.ts';
+import { newJournalRecord, type JournalMark, type PortFailure } from '../../proto/gen/node.ts';
 import type { NodeAttachments } from '../attachments/node-attachments.ts';
 import type { Executor } from '../executor/contract.ts';
 import type { ThresholdWatch } from '../disk/threshold-watch.ts';
@@ -40,14 +41,11 @@ import type { DeadBackends } from '../probes/dead-backends.ts';
 import type { PeerState } from '../dataplane/liveness/peer-detector.ts';
 import type { NodeVolumes } from '../volumes/node-volumes.ts';
 import type { DrainProbes } from './connection-drain.ts';
-import { EndpointApplier } from './endpoint-applier.ts';
-import type { MemberKey } from './endpoint-applier.ts';
+import { EndpointApplier, type MemberKey } from './endpoint-applier.ts';
 import type { IngressPorts } from './ingress-ports.ts';
 import { ManagerWatch, type ManagerWatchParts } from './manager-watch.ts';
 import type { EndpointServer } from './port-sink.ts';
 import { Reporter } from './reporter.ts';
-import { Session } from './session.ts';
-import type { Intent, SessionServer, SessionSink } from './session.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import { TaskSet } from './task-set.ts';
 import type { BuildRoom } from '../../proto/ports/build-api.ts';
@@ -81,7 +79,26 @@ const describeRetryMs = 1_000;
  */
 const describePollMs = 20_000;
 
-export interface AgentParts extends ManagerWatchParts {
+/** How the agent reaches the managers, and what it tells the daemon about them. */
+export interface ManagerLink extends ManagerWatchParts {
+  /**
+   * Opens a channel to a manager. @throws ShoalError `unavailable` when there is no manager to try
+   */
+  readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
+  /** Completes the executor's node description with certificates, levels and warnings. */
+  readonly describe: (description: NodeDescription) => NodeDescription;
+  /**
+   * Called with the node's record and the manager list at the start of each session and whenever
+   * they change. Must not throw.
+   */
+  readonly heard?: ((message: SessionMessage) => void) | undefined;
+  /** Called with the error that ended a session or prevented one from opening. Must not throw. */
+  readonly sessionEnded?: ((error: ShoalError) => void) | undefined;
+  /** The machine that asks for the session. */
+  readonly machine?: (() => Machine | undefined) | undefined;
+}
+
+export interface AgentParts extends ManagerLink, SessionServers {
   readonly nodeId: string;
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
@@ -107,18 +124,10 @@ export interface AgentParts extends ManagerWatchParts {
   readonly floating?: FloatingAddresses | undefined;
   readonly volumes?: NodeVolumes | undefined;
   readonly journal: Journal;
-  readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Streams the logs of this node's tasks to the managers. */
-  readonly logs?: SessionServer;
   readonly logKeeper?: LogKeeper | undefined;
   readonly logArchive?: Pick<LogArchive, 'run' | 'purgesChanged'> | undefined;
-  /** Serves the managers' calls to this node. */
-  readonly calls?: SessionServer | undefined;
-  /** Receives the certificates of HTTP routes. */
-  readonly certificates?: SessionServer | undefined;
-  readonly traffic?: SessionServer | undefined;
   readonly imageCollector?: Pick<ImageCollector, 'run'> | undefined;
   readonly buildCache?: { run(signal: AbortSignal): Promise<void> } | undefined;
   readonly buildRoom?: BuildRoom | undefined;
@@ -132,21 +141,6 @@ export interface AgentParts extends ManagerWatchParts {
   readonly heldImages?: HeldImages | undefined;
   /** Manages standalone containers (not tasks) on attachable networks. */
   readonly attachments?: NodeAttachments;
-  /**
-   * Opens a channel to a manager. @throws ShoalError `unavailable` when there is no manager to try
-   */
-  readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
-  /** Completes the executor's node description with certificates, levels and warnings. */
-  readonly describe: (description: NodeDescription) => NodeDescription;
-  /**
-   * Called with the node's record and the manager list at the start of each session and whenever
-   * they change. Must not throw.
-   */
-  readonly heard?: (message: SessionMessage) => void;
-  /** Called with the error that ended a session or prevented one from opening. Must not throw. */
-  readonly sessionEnded?: (error: ShoalError) => void;
-  /** The machine that asks for the session. */
-  readonly machine?: (() => Machine | undefined) | undefined;
 }
 
 /**
@@ -180,13 +174,9 @@ export class Agent implements AsyncDisposable {
     this.#group = new TaskGroup(parent);
     this.#watch = new ManagerWatch(parts);
     this.#tasks = new TaskSet({
-      executor: parts.executor,
-      secrets: parts.secrets,
-      sockets: parts.sockets,
-      processes: parts.processes,
+      ...parts,
       guard: parts.volumes?.guard,
       databases: parts.volumes?.databases,
-      logKeeper: parts.logKeeper,
       drained: (taskId, signal) => parts.endpointServer.drained(taskId, signal),
       isServed: (serviceId) => {
         const { endpoints = [], members = [] } =
@@ -196,8 +186,6 @@ export class Agent implements AsyncDisposable {
       activity: parts.connectionActivity,
       routed: ({ serviceId, taskId }, signal) =>
         this.whenRouted({ setId: serviceId, memberId: taskId }, signal),
-      clock: parts.clock,
-      log: parts.log,
       group: this.#group,
       report: (taskId, status) => {
         this.#report(taskId, status);
@@ -207,13 +195,10 @@ export class Agent implements AsyncDisposable {
       },
     });
     this.#applier = new EndpointApplier({
-      nodeId: parts.nodeId,
+      ...parts,
       server: parts.endpointServer,
       sinks: parts.networkSinks,
-      journal: parts.journal,
       filter: (set) => parts.deadBackends?.filter(set) ?? set,
-      clock: parts.clock,
-      log: parts.log,
       applied: (version) => {
         this.#followedVersion = version;
         this.#session?.acknowledgeEndpoints(version);
@@ -524,9 +509,8 @@ export class Agent implements AsyncDisposable {
     this.#description = await this.#describe(signal);
     if (!isComplete(this.#description)) this.#askAgainLater();
     const session = new Session({
+      ...this.#parts,
       channel,
-      clock: this.#parts.clock,
-      log: this.#parts.log,
       reporter: this.#reporter,
       watch: this.#watch,
       hello: {
@@ -538,11 +522,6 @@ export class Agent implements AsyncDisposable {
       },
       sink: this.#sink(),
       probes: () => this.#parts.deadBackends?.probeReport,
-      ...(this.#parts.logs === undefined ? {} : { logs: this.#parts.logs }),
-      calls: this.#parts.calls,
-      certificates: this.#parts.certificates,
-      traffic: this.#parts.traffic,
-      heldImages: this.#parts.heldImages,
       agentGroup: this.#group,
       opened: (open) => {
         this.#session = session;

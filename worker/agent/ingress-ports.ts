@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { Endpoint, EndpointSet } from '../../proto/gen/dispatcher.ts';
@@ -145,14 +145,10 @@ export class IngressPorts implements EndpointServer {
       const durationMs = pollDelayMs(clock, boundPortsPollMs);
       if (this.#sets.length === 0) await this.#changed.wait(signal);
       else await this.#changed.waitUpTo({ clock, durationMs, signal });
-      try {
-        await this.#serial.run(async () => {
-          if (this.#isOutdated()) await this.#send(signal);
-        }, signal);
-      } catch (error) {
-        if (!isShoalError(error) || signal.aborted) throw error;
-        this.#haveRoutesChanged = true;
-      }
+      const sending = this.#serial.run(async () => {
+        if (this.#isOutdated()) await this.#send(signal);
+      }, signal);
+      if ((await errorOf(sending, signal)) !== undefined) this.#haveRoutesChanged = true;
     }
   }
 

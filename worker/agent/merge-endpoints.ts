@@ -1,9 +1,9 @@
-import { newNetworkUpdate } from '../../proto/gen/dispatcher.ts';
-import type {
-  EndpointSet,
-  EndpointsMessage,
-  NetworkUpdate,
-  Topology,
+import {
+  newNetworkUpdate,
+  type EndpointSet,
+  type EndpointsMessage,
+  type NetworkUpdate,
+  type Topology,
 } from '../../proto/gen/dispatcher.ts';
 
 /** Joins the messages of one version into one update. The manager splits long lists of members, networks and peers across messages. */

@@ -87,7 +87,18 @@ export interface SessionServer {
   serve(channel: RpcChannel, sessionId: string, signal: AbortSignal): Promise<void>;
 }
 
-export interface SessionParts {
+export interface SessionServers {
+  /** Streams task logs that the manager subscribes to. When absent, the node serves no logs. */
+  readonly logs?: SessionServer | undefined;
+  /** Serves the manager's calls to this node. */
+  readonly calls?: SessionServer | undefined;
+  /** Receives the certificates of HTTP routes. */
+  readonly certificates?: SessionServer | undefined;
+  /** Reports the traffic of HTTP routes. */
+  readonly traffic?: SessionServer | undefined;
+}
+
+export interface SessionParts extends SessionServers {
   readonly channel: RpcChannel;
   readonly clock: Clock;
   readonly log: Log;
@@ -97,14 +108,6 @@ export interface SessionParts {
   readonly sink: SessionSink;
   /** The probe results that each heartbeat carries. */
   readonly probes: () => ProbeReport | undefined;
-  /** Streams task logs that the manager subscribes to. When absent, the node serves no logs. */
-  readonly logs?: SessionServer;
-  /** Serves the manager's calls to this node. */
-  readonly calls?: SessionServer | undefined;
-  /** Receives the certificates of HTTP routes. */
-  readonly certificates?: SessionServer | undefined;
-  /** Reports the traffic of HTTP routes. */
-  readonly traffic?: SessionServer | undefined;
   readonly heldImages?: Pick<HeldImages, 'report'> | undefined;
   /** The agent's group, which waits for the servers of sessions that have ended. */
   readonly agentGroup: Pick<TaskGroup, 'spawn'>;

@@ -1,6 +1,4 @@
-import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import type { Semaphore } from '../../common/run/semaphore.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
@@ -15,27 +13,23 @@ import type { StartOrder } from './start-order.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import type { LogKeeper } from '../../common/ports/log-keeper.ts';
 
-export interface TaskRunnerParts
-  extends
-    ReadinessParts,
-    EarlyChecksParts,
-    DrainProbes,
-    ShareParts,
-    Pick<RefusedStartsParts, 'processes'> {
+/** What a `TaskSet` is given and passes on to its runners. */
+export interface NodeTaskParts extends EarlyChecksParts, DrainProbes, RefusedStartsParts {
   readonly secrets: TaskSecrets;
-  readonly sockets?: TaskSockets | undefined;
   readonly guard?: StartGuard | undefined;
   readonly databases?: TaskDatabases | undefined;
   readonly logKeeper?: LogKeeper | undefined;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
+  readonly log: Log;
+  /** Called with each new task status, to journal it, report it and update the local endpoints. */
+  readonly report: (taskId: string, status: TaskStatus) => void;
+}
+
+export interface TaskRunnerParts extends NodeTaskParts, ReadinessParts, ShareParts {
   readonly order: StartOrder;
   /** Limits how many containers are being created and started at once. */
   readonly launches: Semaphore;
   /** Limits how many containers are being removed at once. */
   readonly removals: Semaphore;
-  readonly clock: Clock;
-  readonly log: Log;
-  /** Called with each new task status, to journal it, report it and update the local endpoints. */
-  readonly report: (taskId: string, status: TaskStatus) => void;
 }

@@ -9,8 +9,8 @@ import {
   newTaskStatus,
   RestartPhase,
   TaskState,
+  type TaskStatus,
 } from '../../proto/gen/objects.ts';
-import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView } from '../executor/contract.ts';
 import { isOnOverlay, loginOf, lostAddresses, stopGraceMs } from './assignment-facts.ts';
 import { ConnectionDrain, needsDrain } from './connection-drain.ts';

@@ -1,23 +1,14 @@
 import { isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
-import type { Clock } from '../../common/ports/clock.ts';
-import type { Log } from '../../common/ports/log.ts';
-import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import { unlessCode } from '../../common/run/failures.ts';
-import type { TaskGroup } from '../../common/run/task-group.ts';
 import { Semaphore } from '../../common/run/semaphore.ts';
 import { type Assignment, type FoundIdentity } from '../../proto/gen/dispatcher.ts';
 import { EarlyCheck, type TaskStatus } from '../../proto/gen/objects.ts';
-import type { ContainerView, Executor, ExecutorEvent } from '../executor/contract.ts';
-import type { StartGuard } from '../volumes/start-guard.ts';
-import type { DrainProbes } from './connection-drain.ts';
-import type { RefusedStartsParts } from './refused-starts.ts';
+import type { ContainerView, ExecutorEvent } from '../executor/contract.ts';
 import { joinedReplica } from './shares.ts';
+import type { NodeTaskParts } from './task-runner-parts.ts';
 import { TaskRunner } from './task-runner.ts';
-import type { TaskSecrets } from './task-secrets.ts';
-import type { TaskDatabases } from '../volumes/task-databases.ts';
 import { StartOrder } from './start-order.ts';
-import type { LogKeeper } from '../../common/ports/log-keeper.ts';
 
 /**
  * Delay before the removal of orphaned containers is retried after an engine error, in
@@ -25,19 +16,7 @@ import type { LogKeeper } from '../../common/ports/log-keeper.ts';
  */
 const orphanRetryMs = 2_000;
 
-export interface TaskSetParts extends DrainProbes, RefusedStartsParts {
-  readonly executor: Executor;
-  readonly secrets: TaskSecrets;
-  readonly sockets?: TaskSockets | undefined;
-  readonly guard?: StartGuard | undefined;
-  readonly databases?: TaskDatabases | undefined;
-  readonly logKeeper?: LogKeeper | undefined;
-  /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
-  readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly group: TaskGroup;
-  readonly report: (taskId: string, status: TaskStatus) => void;
+export interface TaskSetParts extends NodeTaskParts {
   /** Called when a task and its container have been removed. */
   readonly forget: (taskId: string) => void;
 }

@@ -117,8 +117,7 @@ export class AttachmentReconciler {
 
   /** Records the aliases and nameservers that apply when this container owns its address. */
   remember(containerId: string, networkId: string, settings: DnsSettings): void {
-    const byNetwork = this.#dnsSettings.get(containerId) ?? new Map<string, DnsSettings>();
-    this.#dnsSettings.set(containerId, byNetwork.set(networkId, settings));
+    this.#dnsSettings.getOrInsertComputed(containerId, () => new Map()).set(networkId, settings);
   }
 
   /**
@@ -291,8 +290,7 @@ export class AttachmentReconciler {
     if (isReserved) return true;
     if (spec?.containerId !== '') return false;
     const nowMs = this.#parts.clock.nowMs();
-    const releaseAtMs = this.#releaseAtMs.get(id) ?? nowMs + creationGraceMs;
-    this.#releaseAtMs.set(id, releaseAtMs);
+    const releaseAtMs = this.#releaseAtMs.getOrInsert(id, nowMs + creationGraceMs);
     return nowMs < releaseAtMs;
   }
 }

@@ -18,8 +18,8 @@ export class RecordIndex<Value> {
   }
 
   add(owner: string, key: string, value: Value): void {
-    append(this.#byKey, key, { owner, value });
-    append(this.#keysByOwner, owner, key);
+    this.#byKey.getOrInsert(key, []).push({ owner, value });
+    this.#keysByOwner.getOrInsert(owner, []).push(key);
   }
 
   remove(owner: string): void {
@@ -30,10 +30,4 @@ export class RecordIndex<Value> {
     }
     this.#keysByOwner.delete(owner);
   }
-}
-
-function append<Item>(lists: Map<string, Item[]>, key: string, item: Item): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [item]);
-  else list.push(item);
 }

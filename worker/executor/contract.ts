@@ -14,6 +14,9 @@ export interface MemoryKill {
   readonly isAtLimit: boolean;
 }
 
+/** Receives occasional status messages for the user. */
+export type Progress = (message: string) => void;
+
 /** The state of one task's container, as reported by the engine. */
 export interface ContainerView {
   readonly taskId: string;
@@ -85,14 +88,9 @@ export interface Executor {
   describe(signal: AbortSignal): Promise<NodeDescription>;
   /**
    * Pulls the task's image if it is missing or is a tag that came from a registry. A pull can be
-   * slow, but barely competes with `prepare` for the engine. `progress` receives occasional status
-   * messages for the user. Idempotent.
+   * slow, but barely competes with `prepare` for the engine. Idempotent.
    */
-  pull(
-    assignment: Assignment,
-    progress: (message: string) => void,
-    signal: AbortSignal,
-  ): Promise<void>;
+  pull(assignment: Assignment, progress: Progress, signal: AbortSignal): Promise<void>;
   /** The paths that the task's image declares for data, after `pull`. */
   imagePaths(assignment: Assignment, signal: AbortSignal): Promise<ImagePaths>;
   /**
@@ -101,7 +99,7 @@ export interface Executor {
    */
   prepare(
     assignment: Assignment,
-    progress: (message: string) => void,
+    progress: Progress,
     signal: AbortSignal,
     notify?: (notice: string) => void,
   ): Promise<void>;

@@ -53,8 +53,7 @@ export class FloatingAddresses implements AddressChecksServer {
     while (!jobs.signal.aborted) {
       const groups = new Map(this.#groups().map((group) => [group.address, group]));
       for (const [address, group] of groups)
-        if (!this.#keepers.has(address))
-          this.#keepers.set(address, new AddressKeeper(this.#parts, group));
+        this.#keepers.getOrInsertComputed(address, () => new AddressKeeper(this.#parts, group));
       for (const [address, keeper] of this.#keepers) {
         const stop = stops.get(address) ?? new AbortController();
         const group = groups.get(address);

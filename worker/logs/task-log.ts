@@ -11,8 +11,7 @@ import { limits } from '../../common/pure/limits.ts';
 import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { withStallLimit } from '../../common/run/deadline.ts';
 import { isPastEnd, passesFilter } from '../../proto/streams/log-filter.ts';
-import { LogSource, newLogLine } from '../../proto/gen/logs.ts';
-import type { LogLine, LogRead } from '../../proto/gen/logs.ts';
+import { LogSource, newLogLine, type LogLine, type LogRead } from '../../proto/gen/logs.ts';
 import { rotatedStart } from './rotated-start.ts';
 import type { KeptLogs } from './kept-logs.ts';
 

@@ -1,8 +1,8 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
 import type { Collector, Sample } from '../../common/ports/metrics.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import { SingleFlight } from '../../common/run/single-flight.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { portProtocolName } from '../../proto/gen/specs.ts';
@@ -35,20 +35,12 @@ export function kernelConnections({
   return async () => {
     const hasTable = kernel.lastPlan !== undefined && hasBridges(kernel.lastPlan);
     if (!hasTable || !sets.values().some(({ ports }) => ports.length > 0)) return [];
-    try {
-      const deadline = {
-        clock,
-        durationMs: connectionCountMs,
-        signal: new AbortController().signal,
-      };
-      const counts = await withDeadline(deadline, (inner) =>
-        listing.run('', (shared) => tools.portConnections(shared), inner),
-      );
-      return [...sets.values()].flatMap((set) => samplesOf(set, counts));
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-      return [];
-    }
+    const deadline = { clock, durationMs: connectionCountMs, signal: new AbortController().signal };
+    const counting = withDeadline(deadline, (inner) =>
+      listing.run('', (shared) => tools.portConnections(shared), inner),
+    );
+    const counts = await orUndefined(counting);
+    return counts === undefined ? [] : [...sets.values()].flatMap((set) => samplesOf(set, counts));
   };
 }
 

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
 import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/net/data-plane.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
+import { errorOf } from '../../common/run/failures.ts';
 import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { needsKernelState, type NodePlan } from '../dataplane/kernel/node-plan.ts';
@@ -51,13 +51,12 @@ export class ReversePathWatch {
       const strict = devices.filter(isStrict);
       if (strict.length > 0) {
         const settings = strict.map((device) => `net.ipv4.conf.${device}.rp_filter=2`);
-        try {
-          await tools.output('sysctl', ['-e', '-w', ...settings], signal);
-          countRepairs('sysctl', settings.length);
-        } catch (error) {
-          // The next reconcile pass meets the same failure and reports it.
-          if (!isShoalError(error) || signal.aborted) throw error;
-        }
+        // The next reconcile pass meets the same failure and reports it.
+        const error = await errorOf(
+          tools.output('sysctl', ['-e', '-w', ...settings], signal),
+          signal,
+        );
+        if (error === undefined) countRepairs('sysctl', settings.length);
         const nowMs = clock.nowMs();
         nextRepairMs = Math.max(nextRepairMs, nowMs - repairBurst * repairGapMs) + repairGapMs;
         if (nextRepairMs > nowMs) await clock.sleep(nextRepairMs - nowMs, signal);

@@ -1,11 +1,11 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import { probeTickMs } from '../dataplane/liveness/peer-detector.ts';
-import type {
-  Alarm,
-  DetectorTargets,
-  PeerChange,
-  PeerDetector,
+import {
+  probeTickMs,
+  type Alarm,
+  type DetectorTargets,
+  type PeerChange,
+  type PeerDetector,
 } from '../dataplane/liveness/peer-detector.ts';
 import type { PeerSockets, TunnelPeers } from './port.ts';
 

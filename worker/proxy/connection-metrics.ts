@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Collector, Sample } from '../../common/ports/metrics.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import { connectionCountMs, portConnections } from '../dataplane/connection-metric.ts';
 import type { PublishedPorts } from './port.ts';
 import { heldRequests, refusalSample, routeSamples } from './route-metrics.ts';
@@ -13,28 +13,20 @@ export function proxyConnections(
 ): Collector {
   return async () => {
     if (!proxy.status().running) return [];
-    try {
-      const deadline = {
-        clock,
-        durationMs: connectionCountMs,
-        signal: new AbortController().signal,
-      };
-      const stats = await withDeadline(deadline, (inner) => proxy.stats(inner));
-      const { ports, http, refusals } = stats;
-      const connections = ports.map(({ serviceName, port, protocol, accepted }) => ({
-        spec: portConnections,
-        labels: { service: serviceName, port: String(port), protocol, path: 'proxy' },
-        value: accepted,
-      }));
-      return (function* samples(): Generator<Sample> {
-        yield* connections;
-        yield* refusals.map(refusalSample);
-        if (http.length > 0) yield { spec: heldRequests, labels: {}, value: stats.heldRequests };
-        for (const route of http) yield* routeSamples(route);
-      })();
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
-      return [];
-    }
+    const deadline = { clock, durationMs: connectionCountMs, signal: new AbortController().signal };
+    const stats = await orUndefined(withDeadline(deadline, (inner) => proxy.stats(inner)));
+    if (stats === undefined) return [];
+    const { ports, http, refusals } = stats;
+    const connections = ports.map(({ serviceName, port, protocol, accepted }) => ({
+      spec: portConnections,
+      labels: { service: serviceName, port: String(port), protocol, path: 'proxy' },
+      value: accepted,
+    }));
+    return (function* samples(): Generator<Sample> {
+      yield* connections;
+      yield* refusals.map(refusalSample);
+      if (http.length > 0) yield { spec: heldRequests, labels: {}, value: stats.heldRequests };
+      for (const route of http) yield* routeSamples(route);
+    })();
   };
 }

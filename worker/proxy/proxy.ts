@@ -2,9 +2,9 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { ByteStream, Net } from '../../common/ports/net.ts';
 import type { Random } from '../../common/pure/random.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
@@ -209,13 +209,10 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     await this.#applied;
     await this.#closePorts();
     const deadline = { clock: this.#dependencies.clock, durationMs: graceMs, signal };
-    try {
-      await withDeadline(deadline, async (inner) => {
-        while (this.#counts.open + this.#http.openConnections > 0) await this.#idle.next(inner);
-      });
-    } catch (error) {
-      if (!isShoalError(error, 'timeout')) throw error;
-    }
+    const idle = withDeadline(deadline, async (inner) => {
+      while (this.#counts.open + this.#http.openConnections > 0) await this.#idle.next(inner);
+    });
+    await unlessCode('timeout', idle);
     this.#dropConnections();
   }
 

@@ -1,5 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import { orUndefined } from '../../common/run/failures.ts';
 import type { HostVolume, VolumeContents, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { equalBytes } from '../../common/pure/text/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
@@ -118,10 +119,8 @@ export class Inventory {
           record?.state === CopyState.copyLive && this.#contents.get(name)?.isReplaceable === true,
       );
       for (const volume of watched) {
-        const contents = await host.contents?.(volume, signal).catch((error: unknown) => {
-          if (signal.aborted || !isShoalError(error)) throw error;
-          return undefined;
-        });
+        const contents =
+          host.contents && (await orUndefined(host.contents(volume, signal), signal));
         if (contents?.isReplaceable === true) continue;
         this.#contents.set(volume.name, contents);
         this.refresh();

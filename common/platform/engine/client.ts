@@ -12,7 +12,6 @@ import type {
   EngineEvent,
   EngineFilters,
   EngineInfo,
-  EnginePing,
   EngineVersion,
   EventsOptions,
   ImageDetails,
@@ -79,13 +78,8 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     this.volumes = new EngineVolumeClient(this.#transport);
   }
 
-  async ping(signal: AbortSignal): Promise<EnginePing> {
-    const answer = await this.#transport.request(pingCall, signal);
-    const header = (name: string): string => {
-      const value = answer.headers[name];
-      return typeof value === 'string' ? value : '';
-    };
-    return { ApiVersion: header('api-version'), OSType: header('ostype') };
+  async ping(signal: AbortSignal): Promise<void> {
+    await this.#transport.request(pingCall, signal);
   }
 
   async version(signal: AbortSignal): Promise<EngineVersion> {

@@ -1,5 +1,5 @@
 import type { ExportedImage, HeldLayer, ImageContent } from '../../ports/engine-images.ts';
-import type { EngineJson } from '../../run/image-archive/layers.ts';
+import { sharedCount, type EngineJson } from '../../run/image-archive/layers.ts';
 import { listOf, member, textOf, textsOf } from './parse.ts';
 
 /** The newest images of an engine that are searched for layers, and how many of them at a time. */
@@ -86,9 +86,4 @@ export async function wholeImage(get: EngineJson, id: string): Promise<ExportedI
   const layers = textsOf(member(image, 'RootFS'), 'Layers');
   const isTagged = textsOf(image, 'RepoTags').length > 0;
   return isWhole ? { id, architecture, layers, isTagged } : undefined;
-}
-
-function sharedCount(layers: readonly string[], held: readonly string[]): number {
-  const firstOther = layers.findIndex((layer, index) => layer !== held[index]);
-  return firstOther < 0 ? layers.length : firstOther;
 }

@@ -2,6 +2,7 @@
 import { ShoalError } from '../../pure/errors.ts';
 import { repositoryOf } from '../../pure/images/image-reference.ts';
 import { authJson, loginRegistryOf } from '../../pure/images/registry-auth.ts';
+import { tryParseJson } from '../../pure/text/json.ts';
 import { member, textOf, textsOf } from './parse.ts';
 import { requestRegistry, trustOf, type RegistryResponse } from './registry-request.ts';
 
@@ -39,7 +40,7 @@ export async function listTags(
     const isPlain =
       trust.isInsecure && !(await send(new URL('/v2/', first), {}).catch(() => false));
     const start = isPlain ? new URL(`http://${url}/tags/list${first.search}`) : first;
-    return await readPages(send, start, jsonOf(authJson(registryAuth) ?? ''));
+    return await readPages(send, start, tryParseJson(authJson(registryAuth) ?? ''));
   } catch (cause) {
     const { message, code } = cause as NodeJS.ErrnoException;
     const why = signal.aborted ? 'the registry takes too long' : message || code;
@@ -105,17 +106,9 @@ async function authorize(send: Send, challenge: string, login: unknown): Promise
 
 /** No error quotes a response, which may come from any host that the registry has named. */
 function bodyOf({ status, body }: RegistryResponse): unknown {
-  if (status === 200) return jsonOf(body);
+  if (status === 200) return tryParseJson(body);
   if (status === 429) throw new Error("the registry's rate limit is reached");
   if (status === 401 || status === 403)
     throw new Error('the login is missing, or may not list tags');
   throw new Error(`the registry responds with the status ${status}`);
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -2,7 +2,7 @@ import { awakeTimer } from './awake-timer.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
 import { createServer, type Server as NetServer, type Socket } from 'node:net';
 import { once } from 'node:events';
-import { Server, ServerCredentials, type ConnectionInjector } from '@grpc/grpc-js';
+import { Server, type ConnectionInjector } from '@grpc/grpc-js';
 import { noMetrics, type Metrics } from '../../ports/metrics.ts';
 import type { RpcHandler } from '../../ports/rpc.ts';
 import type { ConnectionServer } from '../../ports/streams.ts';
@@ -12,6 +12,7 @@ import { limits } from '../../pure/limits.ts';
 import {
   contextOptions,
   ReloadableServerCredentials,
+  UpdatableServerCredentials,
   type NodeCredentials,
 } from '../tls/credentials.ts';
 import { dropsRoot } from '../tls/roots.ts';
@@ -36,20 +37,12 @@ const maxRpcHandshakes = 4096;
 export const maxRpcHandshakesPerAddress = 512;
 
 /** TLS credentials of the join endpoint, which requires no client certificate. */
-class OpenServerCredentials extends ServerCredentials {
+class OpenServerCredentials extends UpdatableServerCredentials {
   constructor(credentials: NodeCredentials) {
     super(
       { requestCert: false, handshakeTimeout: limits.tlsHandshakeMs },
       contextOptions(credentials),
     );
-  }
-
-  update(credentials: NodeCredentials): void {
-    this.updateSecureContextOptions(contextOptions(credentials));
-  }
-
-  override _equals(other: ServerCredentials): boolean {
-    return other === this;
   }
 }
 

@@ -1,3 +1,4 @@
+import { addTo } from '../../pure/counts.ts';
 import { parseIpv6 } from '../../pure/net/ipv6.ts';
 
 /** Which connection limit was reached: the total, or the one per address. */
@@ -35,9 +36,7 @@ export class ConnectionQuota {
 
   #leave(origin: string): void {
     this.#size -= 1;
-    const count = (this.#counts.get(origin) ?? 0) - 1;
-    if (count > 0) this.#counts.set(origin, count);
-    else this.#counts.delete(origin);
+    addTo(this.#counts, origin, -1);
   }
 }
 

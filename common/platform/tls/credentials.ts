@@ -72,22 +72,23 @@ export function isManagerOf(
   );
 }
 
-/**
- * gRPC server credentials for mutual TLS that can be replaced at run time. Open connections stay.
- */
-export class ReloadableServerCredentials extends ServerCredentials {
-  constructor(credentials: NodeCredentials, handshakeMs: number = limits.tlsHandshakeMs) {
-    super(
-      { requestCert: true, rejectUnauthorized: true, handshakeTimeout: handshakeMs },
-      contextOptions(credentials),
-    );
-  }
-
+/** gRPC server credentials that can be replaced at run time. Open connections stay. */
+export abstract class UpdatableServerCredentials extends ServerCredentials {
   update(credentials: NodeCredentials): void {
     this.updateSecureContextOptions(contextOptions(credentials));
   }
 
   override _equals(other: ServerCredentials): boolean {
     return other === this;
+  }
+}
+
+/** gRPC server credentials for mutual TLS. */
+export class ReloadableServerCredentials extends UpdatableServerCredentials {
+  constructor(credentials: NodeCredentials, handshakeMs: number = limits.tlsHandshakeMs) {
+    super(
+      { requestCert: true, rejectUnauthorized: true, handshakeTimeout: handshakeMs },
+      contextOptions(credentials),
+    );
   }
 }

@@ -1,10 +1,8 @@
 // A delta describes a layer by the parts of other layers, its bases. Each record has a head, and then the new bytes that precede a copy.
-import type { PlainLayer } from '../../ports/layer-files.ts';
+import type { PlainLayer, Chunks } from '../../ports/layer-files.ts';
 import { concatBytes } from '../../pure/text/bytes.ts';
 import type { Part, PartIndex } from './layer-parts.ts';
 import { damaged, readerOf } from './tar.ts';
-
-type Chunks = AsyncIterable<Uint8Array>;
 
 /** The numbers of new and of copied bytes, and the distance of the copy from the end of the last one. A head of zeros ends the delta. */
 const headBytes = 16;

@@ -1,11 +1,10 @@
 // Gets single layers out of an engine. An engine says only at the end which blob is which layer, so a second pass may follow.
 import type { ExportedImage, HeldLayer, LayerSink } from '../../ports/engine-images.ts';
+import type { Chunks } from '../../ports/layer-files.ts';
 import { maxDocumentBytes } from './image-identity.ts';
 import { fieldsOf } from './layer-transfer.ts';
 import { damaged, inBlocks, readerOf } from './tar.ts';
 import { survey } from './untagged-archive.ts';
-
-type Chunks = AsyncIterable<Uint8Array>;
 
 export interface BlobVisitor {
   /** `name` has the form of a digest, and is one unless an old engine saves. */

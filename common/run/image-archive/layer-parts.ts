@@ -1,9 +1,9 @@
 // Cuts a layer into parts that stay the same when the bytes around them change. Each tar header is a part, because a rebuild gives every
 // file a new time. A file's content is cut where a rolling hash says, so an edit changes only the parts near it.
+import type { Chunks } from '../../ports/layer-files.ts';
 import { concatBytes } from '../../pure/text/bytes.ts';
 import { blockBytes, padded, sizeIn } from './tar.ts';
 
-type Chunks = AsyncIterable<Uint8Array>;
 type Digest = (content: Uint8Array) => string;
 
 // A sender and a receiver that cut differently still transfer the right bytes, but more of them.

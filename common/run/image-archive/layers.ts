@@ -24,9 +24,7 @@ export async function countHeldLayers(get: EngineJson, layers: readonly string[]
   const images = (await fields('/images/json')).children('body').slice(0, searchedImages);
   const sharedWith = async (image: JsonFields): Promise<number> => {
     const found = (await fields(`/images/${image.text('Id')}/json`)).child('body');
-    const held = found?.child('RootFS')?.texts('Layers') ?? [];
-    const firstOther = layers.findIndex((layer, index) => layer !== held[index]);
-    return firstOther < 0 ? layers.length : firstOther;
+    return sharedCount(layers, found?.child('RootFS')?.texts('Layers') ?? []);
   };
   let count = 0;
   for (let start = 0; start < images.length && count < layers.length; start += batchSize) {
@@ -48,4 +46,9 @@ export async function* archiveAbove(
   }
   await using second = readerOf(save());
   yield* untaggedArchive(second.reader, { omitted });
+}
+
+export function sharedCount(layers: readonly string[], held: readonly string[]): number {
+  const firstOther = layers.findIndex((layer, index) => layer !== held[index]);
+  return firstOther < 0 ? layers.length : firstOther;
 }

@@ -62,9 +62,7 @@ export class TarReader {
   }
 
   async whole(count: number): Promise<Uint8Array> {
-    const parts: Uint8Array[] = [];
-    for await (const chunk of this.chunks(count)) parts.push(chunk);
-    return concatBytes(parts);
+    return concatBytes(await Array.fromAsync(this.chunks(count)));
   }
 }
 

@@ -6,6 +6,7 @@ import type {
   StreamOpener,
   StreamTarget,
 } from '../../../common/ports/streams.ts';
+import { addTo } from '../../../common/pure/counts.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -132,9 +133,7 @@ export class StreamBroker implements StreamOpener {
       from.close();
       to.close();
     } finally {
-      const left = (this.#relayed.get(peer.nodeId) ?? 1) - 1;
-      if (left === 0) this.#relayed.delete(peer.nodeId);
-      else this.#relayed.set(peer.nodeId, left);
+      addTo(this.#relayed, peer.nodeId, -1);
     }
   }
 

@@ -1,8 +1,7 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { belowFloor } from '../../../common/pure/cluster/feature-levels.ts';
 import { isBelowFloor } from '../../store/levels.ts';
-import { asId } from '../../../common/pure/ids.ts';
-import type { NodeId, SetId, TaskId } from '../../../common/pure/ids.ts';
+import { asId, type NodeId, type SetId, type TaskId } from '../../../common/pure/ids.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { ServerCall } from '../../../common/ports/rpc.ts';
@@ -13,24 +12,22 @@ import {
   newReadyResponse,
   newReportStatusResponse,
   newSessionMessage,
-} from '../../../proto/gen/dispatcher.ts';
-import type {
-  AcknowledgeEndpointsRequest,
-  AcknowledgeEndpointsResponse,
-  AssignmentsMessage,
-  AssignmentsRequest,
-  DescribeRequest,
-  DescribeResponse,
-  EndpointsMessage,
-  EndpointsRequest,
-  HeartbeatRequest,
-  HeartbeatResponse,
-  ReadyRequest,
-  ReadyResponse,
-  ReportStatusRequest,
-  ReportStatusResponse,
-  SessionMessage,
-  SessionRequest,
+  type AcknowledgeEndpointsRequest,
+  type AcknowledgeEndpointsResponse,
+  type AssignmentsMessage,
+  type AssignmentsRequest,
+  type DescribeRequest,
+  type DescribeResponse,
+  type EndpointsMessage,
+  type EndpointsRequest,
+  type HeartbeatRequest,
+  type HeartbeatResponse,
+  type ReadyRequest,
+  type ReadyResponse,
+  type ReportStatusRequest,
+  type ReportStatusResponse,
+  type SessionMessage,
+  type SessionRequest,
 } from '../../../proto/gen/dispatcher.ts';
 import type { Observation } from '../../../proto/gen/managers.ts';
 import { NodeState, Table } from '../../../proto/gen/objects.ts';
@@ -43,8 +40,7 @@ import type { StoreView } from '../../store/view.ts';
 import { streamAssignments } from './assignment-stream.ts';
 import { DrainBarrier } from './drain-barrier.ts';
 import { endpointFeed } from './endpoint-feed.ts';
-import { streamEndpoints } from './endpoint-stream.ts';
-import type { EndpointProgress } from './endpoint-stream.ts';
+import { streamEndpoints, type EndpointProgress } from './endpoint-stream.ts';
 import { FailureDetector } from './failure-detector.ts';
 import { taskFeed } from './feed.ts';
 import { retryHello, writeHello } from './hello.ts';

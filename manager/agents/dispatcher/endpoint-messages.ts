@@ -5,13 +5,11 @@ import {
   encodePeer,
   newEndpointSet,
   newEndpointsMessage,
-} from '../../../proto/gen/dispatcher.ts';
-import type {
-  EndpointSet,
-  EndpointsMessage,
-  NetworkUpdate,
-  NodeNetwork,
-  Peer,
+  type EndpointSet,
+  type EndpointsMessage,
+  type NetworkUpdate,
+  type NodeNetwork,
+  type Peer,
 } from '../../../proto/gen/dispatcher.ts';
 import { batches } from './batches.ts';
 

@@ -4,11 +4,9 @@ import {
   newEndpointSet,
   newNetworkUpdate,
   newServiceNetwork,
-} from '../../../proto/gen/dispatcher.ts';
-import type {
-  EndpointSet,
-  EndpointsMessage,
-  NetworkUpdate,
+  type EndpointSet,
+  type EndpointsMessage,
+  type NetworkUpdate,
 } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -23,9 +23,7 @@ export class RemoteSessions {
   }
 
   add(nodeId: NodeId, manager: ObservedManager): void {
-    const managers = this.#managers.get(nodeId) ?? new Set();
-    managers.add(manager);
-    this.#managers.set(nodeId, managers);
+    this.#managers.getOrInsertComputed(nodeId, () => new Set()).add(manager);
     this.#notify(nodeId);
   }
 

@@ -1,9 +1,8 @@
 import { knownCode } from '../../specs/tasks/task-code.ts';
 import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { reportedMessage } from '../../../common/pure/docker/health-note.ts';
-import { asId } from '../../../common/pure/ids.ts';
+import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import type { NodeId } from '../../../common/pure/ids.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import type { TaskReport } from '../../../proto/gen/dispatcher.ts';
 import {
@@ -11,8 +10,9 @@ import {
   newNodeStatus,
   NodeState,
   TaskState,
+  type NodeDescription,
+  type TaskStatus,
 } from '../../../proto/gen/objects.ts';
-import type { NodeDescription, TaskStatus } from '../../../proto/gen/objects.ts';
 import { homeOf, putOp } from '../../store/ops.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';

@@ -2,8 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId, type SetId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { encodeOp } from '../../../proto/gen/changeset.ts';
-import type { Op, Read } from '../../../proto/gen/changeset.ts';
+import { encodeOp, type Op, type Read } from '../../../proto/gen/changeset.ts';
 import type { TaskReport } from '../../../proto/gen/dispatcher.ts';
 import {
   encodeNodeDescription,
@@ -16,8 +15,7 @@ import { nodeStatusReason, machinesReason } from '../../reports/timeline/reasons
 import { withEarlierFiles } from '../../lifecycle/kept-database.ts';
 import { incidentOps } from './incident-reports.ts';
 import { identityChange } from './slot-identity.ts';
-import { nodeStatusOp, planReports } from './status-reports.ts';
-import type { SeenStatus } from './status-reports.ts';
+import { nodeStatusOp, planReports, type SeenStatus } from './status-reports.ts';
 import { machinesChange } from '../../store/node-machines.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { lostCopies } from '../../volumes/rules/assigned.ts';

@@ -1,8 +1,7 @@
 import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { isWireGuardKey } from '../../../common/pure/net/data-plane.ts';
 import { firstAddress, formatCidr, parseCidr, parseIpv4 } from '../../../common/pure/net/ipv4.ts';
-import { newPeer, newTopology } from '../../../proto/gen/dispatcher.ts';
-import type { Peer, Topology } from '../../../proto/gen/dispatcher.ts';
+import { newPeer, newTopology, type Peer, type Topology } from '../../../proto/gen/dispatcher.ts';
 import {
   encodeRouteSettings,
   newRouteSettings,

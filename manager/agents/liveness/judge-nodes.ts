@@ -154,11 +154,8 @@ function isLate({ heardAtMs, periodMs }: NodeEvidence, nowMs: number): boolean {
 /** Groups the reports by the node that they are about. A node is no witness for itself. */
 function witnessesOf(reporters: readonly NodeEvidence[]): Map<NodeId, Witnesses> {
   const all = new Map<NodeId, Witnesses>();
-  const about = (nodeId: NodeId): Witnesses => {
-    const witnesses = all.get(nodeId) ?? { answering: [], silent: [] };
-    all.set(nodeId, witnesses);
-    return witnesses;
-  };
+  const about = (nodeId: NodeId): Witnesses =>
+    all.getOrInsertComputed(nodeId, () => ({ answering: [], silent: [] }));
   for (const reporter of reporters) {
     const { nodeId, isManager, answering, silentSinceMs } = reporter;
     for (const peerId of answering) if (peerId !== nodeId) about(peerId).answering.push(reporter);

@@ -16,8 +16,7 @@ export class Suspects {
 
   /** Starts the wait for a node whose silence was noticed at `silentAtMs`, unless it has begun. */
   add(nodeId: NodeId, nowMs: number, silentAtMs: number): void {
-    if (!this.#waits.has(nodeId))
-      this.#waits.set(nodeId, { sinceMs: nowMs, untilMs: silentAtMs + limits.nodePauseMs });
+    this.#waits.getOrInsert(nodeId, { sinceMs: nowMs, untilMs: silentAtMs + limits.nodePauseMs });
   }
 
   delete(nodeId: NodeId): void {

@@ -62,9 +62,7 @@ async function round<Answer>(
 ): Promise<ReadonlyMap<ServiceId, readonly Answer[]>> {
   const calls = new Map<NodeId, Promise<Answer>>();
   const answerOf = (nodeId: NodeId): Promise<Answer> => {
-    const call = calls.get(nodeId) ?? ask(channelTo(nodeId), ids);
-    calls.set(nodeId, call);
-    return call;
+    return calls.getOrInsertComputed(nodeId, () => ask(channelTo(nodeId), ids));
   };
   const answers = ids.map(
     async (id) => [id, await Promise.all(nodesOf(view(), id).map(answerOf))] as const,

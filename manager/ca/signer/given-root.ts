@@ -4,6 +4,7 @@ import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:cry
 import * as x509 from '@peculiar/x509';
 
 import { readCertificates } from '../../../common/platform/tls/roots.ts';
+import { unlessThrown } from '../../../common/pure/errors.ts';
 import type { GivenRoot } from '../../../proto/ports/cluster-api.ts';
 import type { Issuer } from '../port.ts';
 
@@ -60,11 +61,8 @@ function readCertificate(pem: string): X509Certificate | string {
 function readKey(pem: string): KeyObject | string {
   if (/^(?:-----BEGIN |Proc-Type: 4,)ENCRYPTED/m.test(pem))
     return 'the signing CA key is encrypted: decrypt it first';
-  try {
-    return createPrivateKey(pem);
-  } catch {
-    return 'the signing CA key is not a private key in PEM format';
-  }
+  const key = unlessThrown(() => createPrivateKey(pem));
+  return key ?? 'the signing CA key is not a private key in PEM format';
 }
 
 function keyFault(key: KeyObject, certificate: X509Certificate): string | undefined {

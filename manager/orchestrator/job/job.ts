@@ -21,7 +21,7 @@ import {
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { isActiveRun, isJobSpec } from '../../store/job.ts';
 import { keyPages } from '../../store/key-pages.ts';
-import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { ServiceRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { stopMsMax } from '../restart/plan-restart.ts';
@@ -39,7 +39,7 @@ import {
 import { GlobalServices } from '../slot/global-services.ts';
 import { parseKey, serviceKey } from '../slot/keys.ts';
 import { isWanted, slotIdOf, slotIn } from '../slot/slot.ts';
-import { planRun, type RunPlan } from './plan-run.ts';
+import { planRun, type RunPlan, type RunInput } from './plan-run.ts';
 import { putJob, readJob, withoutOldRuns } from './runs.ts';
 import { mustStop } from '../../lifecycle/overlap.ts';
 
@@ -80,11 +80,8 @@ export class JobDecider implements Decider {
   }
 }
 
-interface JobScope {
-  readonly view: StoreView;
-  readonly service: ServiceRow;
+interface JobScope extends RunInput {
   readonly job: ServiceJob;
-  readonly tasks: readonly TaskRow[];
   readonly now: DecideTime;
 }
 

@@ -105,11 +105,7 @@ function runningNode(slot: Slot): NodeId {
 }
 
 function groupOf(groups: Map<NodeId, OrderedRows<number>>, nodeId: NodeId): OrderedRows<number> {
-  const found = groups.get(nodeId);
-  if (found !== undefined) return found;
-  const group = new OrderedRows<number>((left, right) => left - right);
-  groups.set(nodeId, group);
-  return group;
+  return groups.getOrInsertComputed(nodeId, () => new OrderedRows((left, right) => left - right));
 }
 
 /**

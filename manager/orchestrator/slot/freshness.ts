@@ -58,11 +58,9 @@ export class Freshness {
   }
 
   #differenceOf(revision: SpecRevisionRow): Difference {
-    const known = this.#known.get(revision.version);
-    if (known !== undefined) return known;
-    const difference = compare(revision.spec, this.#current.spec);
-    this.#known.set(revision.version, difference);
-    return difference;
+    return this.#known.getOrInsertComputed(revision.version, () =>
+      compare(revision.spec, this.#current.spec),
+    );
   }
 }
 

@@ -1,6 +1,6 @@
 // Checks the settings of a notifier. Errors repeat no invalid input, because a URL may be in the wrong field.
+import { unlessThrown, invalid } from '../../../common/pure/errors.ts';
 import { parseDuration } from '../../../common/pure/time/duration.ts';
-import { invalid } from '../../../common/pure/errors.ts';
 import { isStackPattern } from '../../../common/pure/access/stack-scope.ts';
 import type { NotifierSpec } from '../../../proto/gen/objects.ts';
 import { notifierEvents, type NotifierSettings } from '../../../proto/http/notifiers.ts';
@@ -71,11 +71,8 @@ function checkMail(url: string, from: string, to: readonly string[]): void {
     throw invalid(
       'the URL must be smtp://[USER:PASSWORD@]HOST[:PORT], or the same with smtps://; percent-encode special characters of the login',
     );
-  try {
-    decodeURIComponent(url);
-  } catch {
+  if (unlessThrown(() => decodeURIComponent(url)) === undefined)
     throw invalid('the URL has an invalid percent-encoding: write %25 for a percent sign');
-  }
   if (from === '' || to.length === 0 || to.length > recipientsMax)
     throw invalid(`the type email needs --from, and --to for 1 to ${recipientsMax} recipients`);
   if (![from, ...to].every((address) => addressPattern.test(address)))

@@ -64,8 +64,7 @@ export function* findRisks(
   const byId = new Map<string, RiskFinding>();
   for (const finding of found.flat().toSorted(compareFindings)) {
     if (finding.subject.Type === 'volume' && expiring.has(finding.subject.Name)) continue;
-    const id = riskId(finding.kind, finding.subject.Name);
-    if (!byId.has(id)) byId.set(id, finding);
+    byId.getOrInsert(riskId(finding.kind, finding.subject.Name), finding);
   }
   return byId;
 }

@@ -12,8 +12,8 @@ import {
   overlaysOf,
   sparePaths,
   untestedNodes,
+  type BrokenPath,
 } from './paths.ts';
-import type { BrokenPath } from './paths.ts';
 
 /** Says that other nodes cannot reach some tasks of the service; undefined if they can. */
 export function pathWarning(view: StoreView, service: ServiceRow | undefined): string | undefined {

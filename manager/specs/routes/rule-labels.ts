@@ -9,6 +9,7 @@ import {
   labelRule,
   RuleLabel,
 } from '../../../common/pure/labels/labels.ts';
+import { tryParseJson } from '../../../common/pure/text/json.ts';
 import { newRouteRules, type HeaderRule, type RouteRules } from '../../../proto/gen/specs.ts';
 import { parseHeaderRules } from './header-labels.ts';
 import { parseRedirects } from './redirect-labels.ts';
@@ -65,12 +66,7 @@ function parsePage(html: string | undefined): string {
 
 /** Reads a label that holds a JSON object. */
 function entriesOf(labels: Labels, label: string): [string, unknown][] {
-  let value: unknown;
-  try {
-    value = JSON.parse(labels.get(label) ?? '{}');
-  } catch {
-    // The error below names the label.
-  }
+  const value = tryParseJson(labels.get(label) ?? '{}');
   if (typeof value === 'object' && value !== null && !Array.isArray(value))
     return Object.entries(value);
   throw labelError(`invalid value for label ${label}: ${labelRule(label)}`);

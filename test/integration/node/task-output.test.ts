@@ -94,7 +94,7 @@ async function webhookBodies(problems) {
 function daemonLog() {
   const script = `
     import { processLog } from '${new URL('../../../common/platform/log.ts', import.meta.url).href}';
-    const log = processLog('info', {}).log.with({ part: 'backups' });
+    const log = processLog('info', { part: 'backups' });
     for (const text of ${json(texts)})
       log.at('warn', 'failed', { text, error: new Error('outer', { cause: new Error(text) }) });`;
   const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {

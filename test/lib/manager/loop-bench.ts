@@ -108,7 +108,7 @@ export class LoopBench {
       },
       clock: this.clock,
       random: seededRandom(this.#seed),
-      log: { at: () => undefined, with: () => this.#log() },
+      log: { at: () => undefined },
       metrics,
       options: { fixedBudgetRows: 10_000 },
     });
@@ -124,15 +124,6 @@ export class LoopBench {
     return this.rig
       .tasks(service)
       .map((task) => `${task.slot} ${taskState(task)} ${task.desiredState} ${task.nodeId}`);
-  }
-
-  #log(): { at: () => void; with: () => never } {
-    return {
-      at: () => undefined,
-      with: () => {
-        throw new Error('no nested logs here');
-      },
-    };
   }
 }
 

@@ -129,4 +129,4 @@ export class ProposerRig implements AsyncDisposable {
 }
 
 /** A logger that discards everything. */
-export const silentLog: Log = { at: () => undefined, with: () => silentLog };
+export const silentLog: Log = { at: () => undefined };

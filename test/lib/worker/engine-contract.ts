@@ -53,7 +53,7 @@ export function engineContract(world: () => ContractWorld): void {
 function describesItself(world: () => ContractWorld): void {
   it('says what it is', async () => {
     const { engine, run } = world();
-    expect((await run(engine.ping(signal))).ApiVersion).toMatch(/^\d+\.\d+$/);
+    await run(engine.ping(signal));
     expect((await run(engine.version(signal))).Os).toBe('linux');
     const info = await run(engine.info(signal));
     expect(info.NCPU).toBeGreaterThan(0);

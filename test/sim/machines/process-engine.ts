@@ -11,7 +11,6 @@ import type {
   EngineEvent,
   EngineFilters,
   EngineInfo,
-  EnginePing,
   EngineVersion,
   EventsOptions,
   ImageDetails,
@@ -48,7 +47,7 @@ export class ProcessEngine implements EngineApi {
     this.#hooks = hooks;
   }
 
-  ping(signal: AbortSignal): Promise<EnginePing> {
+  ping(signal: AbortSignal): Promise<void> {
     return this.#life.hold(this.#engine.ping(signal));
   }
 

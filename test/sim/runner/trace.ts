@@ -44,27 +44,18 @@ export class TraceLog implements Log {
   readonly #trace: Trace;
   readonly #who: string;
   readonly #isOver: () => boolean;
-  readonly #fields: LogFields;
 
-  constructor(trace: Trace, who: string, isOver: () => boolean, fields: LogFields = {}) {
+  constructor(trace: Trace, who: string, isOver: () => boolean) {
     this.#trace = trace;
     this.#who = who;
     this.#isOver = isOver;
-    this.#fields = fields;
   }
 
   at(level: LogLevel, message: string, fields: LogFields = {}): void {
     if (this.#isOver()) return;
     this.#trace.messages.add(message);
-    const text = Object.entries({ ...this.#fields, ...fields }).map(
-      ([name, value]) => ` ${name}=${wordOf(value)}`,
-    );
+    const text = Object.entries(fields).map(([name, value]) => ` ${name}=${wordOf(value)}`);
     this.#trace.add(this.#who, `${level}: ${message}${text.join('')}`);
-  }
-
-  with(fields: LogFields): Log {
-    const all = { ...this.#fields, ...fields };
-    return new TraceLog(this.#trace, this.#who, this.#isOver, all);
   }
 }
 

@@ -4,7 +4,8 @@
 import { hostname } from 'node:os';
 import { numberOf, textOf } from '../../../common/platform/engine/parse.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import type { LockWait } from '../port.ts';
 import { parseLine } from './restic-output.ts';
 import { programOf, type ResticRuns } from './restic-runs.ts';
@@ -108,13 +109,9 @@ export class ResticLocks {
   }
 
   async #read(id: string, signal: AbortSignal): Promise<Omit<Lock, 'firstSeenMs'>> {
-    let text = '';
-    try {
-      text = await this.#parts.output(['cat', 'lock', id, '--no-lock'], signal);
-    } catch (error) {
-      // The holder may have replaced or released the lock since the listing.
-      if (signal.aborted || !isShoalError(error)) throw error;
-    }
+    const reading = this.#parts.output(['cat', 'lock', id, '--no-lock'], signal);
+    // The holder may have replaced or released the lock since the listing.
+    const text = (await orUndefined(reading, signal)) ?? '';
     const value = parseLine(text);
     return {
       id,

@@ -2,7 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { startProgram, type RunningProgram } from '../../../common/platform/programs.ts';
+import {
+  startProgram,
+  signalProcess,
+  type RunningProgram,
+} from '../../../common/platform/programs.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 
 /** After SIGINT, restic has this long to remove its lock. */
@@ -118,11 +122,7 @@ export class ResticProcess implements AsyncDisposable {
   }
 
   #killGroup(): void {
-    try {
-      if (this.#child.pid !== undefined) process.kill(-this.#child.pid, 'SIGKILL');
-    } catch {
-      // The group has ended.
-    }
+    if (this.#child.pid !== undefined) signalProcess(-this.#child.pid, 'SIGKILL');
     this.#child.stdout.destroy();
     this.#child.stderr.destroy();
   }

@@ -87,9 +87,7 @@ export class RouteTable {
       this.#byPort.set(`${route.config.serviceName} ${route.config.port}`, route);
       for (const host of route.config.hosts) {
         if (route.config.tls) this.#tlsHosts.add(host);
-        const known = this.#byHost.get(host);
-        if (known === undefined) this.#byHost.set(host, [route]);
-        else known.push(route);
+        this.#byHost.getOrInsert(host, []).push(route);
       }
     }
   }
@@ -196,9 +194,7 @@ export class RouteTable {
   #backendOf(target: ProxyBackend, previous: RouteTable | undefined): Backend {
     const key = `${target.taskId} ${target.address} ${target.port} ${target.specVersion}`;
     const inherited = previous === undefined ? undefined : previous.#backends.get(key);
-    const backend = this.#backends.get(key) ?? inherited ?? new Backend(target);
-    this.#backends.set(key, backend);
-    return backend;
+    return this.#backends.getOrInsertComputed(key, () => inherited ?? new Backend(target));
   }
 }
 

@@ -116,10 +116,8 @@ export class EntryLedger {
       claims?.delete(owner);
       if (claims?.size === 0) this.#claims.delete(id);
     }
-    for (const entry of entries) {
-      const claims = this.#claims.get(idOf(entry)) ?? new Map<string, Entry>();
-      this.#claims.set(idOf(entry), claims.set(owner, entry));
-    }
+    for (const entry of entries)
+      this.#claims.getOrInsertComputed(idOf(entry), () => new Map()).set(owner, entry);
     if (entries.length === 0) this.#byOwner.delete(owner);
     else this.#byOwner.set(owner, entries);
   }

@@ -1,18 +1,14 @@
-import type { Clock } from '../../../common/ports/clock.ts';
 import type {
   ContainerCreateBody,
   ContainerDetails,
-  EngineApi,
   EngineInfo,
   ExecResult,
   ManagedPlugin,
 } from '../../../common/ports/engine-api.ts';
 import type { TaskFiles } from '../../../common/ports/task-files.ts';
 import type { MemoryKills } from '../../../common/ports/host-memory.ts';
-import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { remappedRoot, type RemappedRoot } from '../../../common/pure/volumes/id-mapping.ts';
-import type { Random } from '../../../common/pure/random.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { TemplateNode } from '../../../common/pure/template/task-context.ts';
@@ -24,7 +20,7 @@ import {
   type TaskAddress,
   type ImagePaths,
 } from '../../../proto/gen/objects.ts';
-import type { ContainerView, Executor, ExecutorEvent } from '../contract.ts';
+import type { ContainerView, Executor, ExecutorEvent, Progress } from '../contract.ts';
 import type { TaskNetworks } from '../networks.ts';
 import { containerBody, endpointSettings, hookBody } from './container-body.ts';
 import { ContainerTable } from './container-table.ts';
@@ -63,8 +59,7 @@ const keptPerTaskMax = 3;
 /** How long a description waits for the engine's `/info`, in milliseconds. */
 const infoDeadlineMs = 1_000;
 
-export interface DockerExecutorParts extends ImagesParts, Pick<EngineWatchParts, 'health'> {
-  readonly engine: EngineApi;
+export interface DockerExecutorParts extends ImagesParts, Omit<EngineWatchParts, 'table'> {
   readonly pushedImages?: Pick<PushedImages, 'ensure' | 'withPushHint'> | undefined;
   readonly trees?: TaskTrees | undefined;
   readonly memoryWatch?: MemoryKills | undefined;
@@ -73,10 +68,6 @@ export interface DockerExecutorParts extends ImagesParts, Pick<EngineWatchParts,
   /** Without these two, containers ask the engine's resolver first. */
   readonly resolvConf?: TaskResolvConf;
   readonly redirects?: ResolverRedirects;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Log;
-  readonly nodeId: string;
   readonly hostname: string;
 }
 
@@ -200,11 +191,7 @@ export class DockerExecutor implements Executor {
     }
   }
 
-  async pull(
-    assignment: Assignment,
-    progress: (message: string) => void,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async pull(assignment: Assignment, progress: Progress, signal: AbortSignal): Promise<void> {
     this.#pulls += 1;
     try {
       await this.#ensureImage(assignment, !assignment.keepsImage, progress, signal);
@@ -230,7 +217,7 @@ export class DockerExecutor implements Executor {
 
   async prepare(
     assignment: Assignment,
-    progress: (message: string) => void,
+    progress: Progress,
     signal: AbortSignal,
     notify?: (notice: string) => void,
   ): Promise<void> {
@@ -253,7 +240,7 @@ export class DockerExecutor implements Executor {
 
   async prepareFiles(
     request: PrepareFilesRequest,
-    progress: (message: string) => void,
+    progress: Progress,
     signal: AbortSignal,
   ): Promise<void> {
     await this.#parts.trees?.prepare(
@@ -274,7 +261,7 @@ export class DockerExecutor implements Executor {
 
   async #body(
     assignment: Assignment,
-    progress: (message: string) => void,
+    progress: Progress,
     signal: AbortSignal,
     notify?: (notice: string) => void,
   ): Promise<ContainerCreateBody> {
@@ -469,7 +456,7 @@ export class DockerExecutor implements Executor {
   async #ensureImage(
     assignment: Assignment,
     refresh: boolean,
-    progress: (message: string) => void,
+    progress: Progress,
     signal: AbortSignal,
   ): Promise<string | undefined> {
     const { image = '', registryAuth: login = '', pushedImage } = assignment.spec?.container ?? {};

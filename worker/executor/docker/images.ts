@@ -5,12 +5,12 @@ import { unlessCode } from '../../../common/run/failures.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 import { isDiskFull, withRoom, type Expect, type ImageRoomParts } from '../../images/image-room.ts';
 import type { PulledImages } from '../../images/pulled/pulled-images.ts';
+import type { Progress } from '../contract.ts';
 import { pullFailure } from './pull-failure.ts';
 import { PullProgressText } from './pull-progress.ts';
 import { TagRefresh, type TagRefreshParts } from './tag-refresh.ts';
 import { engineImageSeenMs, maxEngineImagesSeen } from './limits.ts';
 
-type Progress = (message: string) => void;
 type OnLine = (line: PullProgress) => Promise<void>;
 
 export interface ImagesParts extends TagRefreshParts, ImageRoomParts {

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { startProgram } from '../../../common/platform/programs.ts';
+import { startProgram, signalProcess } from '../../../common/platform/programs.ts';
 
 /**
  * Runs the program with the address as its argument. It gets the daemon's environment, where a provider's token may be.
@@ -29,17 +29,9 @@ export async function runAddressProgram(
   } catch (error) {
     if (pid === undefined)
       return `${program} cannot be started (${(error as NodeJS.ErrnoException).code})`;
-    killGroup(pid);
+    signalProcess(-pid, 'SIGKILL');
     return limit.aborted
       ? `${program} did not end within ${limitMs / 1000} s`
       : `${program} was stopped`;
-  }
-}
-
-function killGroup(pid: number): void {
-  try {
-    process.kill(-pid, 'SIGKILL');
-  } catch {
-    // The program has just ended.
   }
 }

@@ -2,7 +2,11 @@
 import { mkdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readKernelFile } from '../../../common/platform/host-gauges.ts';
-import { runProgram, type ProgramFailure } from '../../../common/platform/programs.ts';
+import {
+  runProgram,
+  signalProcess,
+  type ProgramFailure,
+} from '../../../common/platform/programs.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import {
   electedScript,
@@ -102,11 +106,7 @@ export class Keepalived implements VrrpInstance {
 
   #signal(file: string, name: NodeJS.Signals): void {
     const pid = this.#pidIn(file);
-    try {
-      if (pid !== undefined) process.kill(pid, name);
-    } catch {
-      // The process has just exited.
-    }
+    if (pid !== undefined) signalProcess(pid, name);
   }
 
   #read(name: string): string {

@@ -10,8 +10,9 @@ import {
   newNamedImage,
 } from '../../../proto/gen/images.ts';
 
-interface FileParts {
+export interface FileParts {
   readonly disk: Disk;
+  /** The worker's directory under the data root. */
   readonly directory: string;
   readonly log: Log;
 }

@@ -1,7 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { Disk } from '../../../common/ports/disk.ts';
 import type { ImageStore, StoredImage } from '../../../common/ports/image-store.ts';
-import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import {
   canonicalTag,
@@ -11,20 +9,16 @@ import {
 import { imageUseTest } from '../../../common/pure/images/image-use.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
-import { PulledImagesFile } from './pulled-images-file.ts';
+import { PulledImagesFile, type FileParts } from './pulled-images-file.ts';
 
 /** The record forgets the oldest images beyond this number, which are then never removed. */
 const pulledImagesMax = 2000;
 /** How long a pull waits for the engine's list of images. */
 const listDeadlineMs = 5000;
 
-export interface PulledImagesParts {
+export interface PulledImagesParts extends FileParts {
   readonly store: ImageStore;
-  readonly disk: Disk;
-  /** The worker's directory under the data root. */
-  readonly directory: string;
   readonly clock: Clock;
-  readonly log: Log;
 }
 
 /**

@@ -1,23 +1,22 @@
-import type { Clock } from '../../../common/ports/clock.ts';
-import type { EngineImages } from '../../../common/ports/engine-images.ts';
-import { unfinished, type ImageArchives } from '../../../common/ports/image-archives.ts';
+import { unfinished } from '../../../common/ports/image-archives.ts';
 import type { Log } from '../../../common/ports/log.ts';
-import type { CleanUp, DiskRoom, Reclaimer, TargetDisk } from '../../../common/ports/disk-room.ts';
+import type { CleanUp, Reclaimer, TargetDisk } from '../../../common/ports/disk-room.ts';
 import { nothing, type Amount } from '../../../common/pure/host/disk-amount.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Lanes } from '../../../common/run/lanes.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
-import { newImageInventory } from '../../../proto/gen/images.ts';
-import type {
-  ImageInventory,
-  ImageToArchive,
-  KeepImagesRequest,
+import {
+  newImageInventory,
+  type ImageInventory,
+  type ImageToArchive,
+  type KeepImagesRequest,
 } from '../../../proto/gen/images.ts';
 import { BuildLeftovers } from './build-leftovers.ts';
 import { GracePeriod } from './grace-period.ts';
 import { sendableCopies } from './held-images.ts';
+import type { ImageLayersParts } from './image-layers.ts';
 import type { LayerLeases } from './layer-leases.ts';
 import type { PushedImages } from './pushed-images.ts';
 import { deadlines } from '../../deadlines.ts';
@@ -28,15 +27,9 @@ const failureKeptMs = 600_000;
 /** How long the leader's assignment counts as current. The leader repeats it twice as often. */
 const assignmentValidMs = 60_000;
 
-export interface ImageKeeperParts {
-  readonly engine: EngineImages;
-  readonly archives: ImageArchives;
+export interface ImageKeeperParts extends ImageLayersParts {
   readonly images: Pick<PushedImages, 'archiveLayers' | 'copyInto' | 'report'>;
   readonly leases: LayerLeases;
-  readonly room: DiskRoom;
-  /** A directory on the disk of the archives. */
-  readonly directory: string;
-  readonly clock: Clock;
   readonly log: Log;
 }
 

@@ -28,7 +28,7 @@ import { awaitSignal } from '../../../common/run/await-signal.ts';
 /** A transfer of this size is never refused, because the whole image would take more room. An export claims room in such steps. */
 export const smallBytes: number = 2 ** 24;
 
-interface ImageLayersParts {
+export interface ImageLayersParts {
   readonly engine: EngineImages;
   readonly archives: ImageArchives;
   readonly room: DiskRoom;
@@ -82,9 +82,7 @@ export class ImageLayers {
   }
 
   async read(blob: LayerBlob): Promise<Uint8Array> {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of this.files.read(blob)) chunks.push(chunk);
-    return concatBytes(chunks);
+    return concatBytes(await Array.fromAsync(this.files.read(blob)));
   }
 
   /** What a sender must supply: the layers that the files lack above the engine's lowest `held`, and those that it may not reuse. */

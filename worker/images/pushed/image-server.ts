@@ -4,6 +4,7 @@ import {
   type LocalImage,
 } from '../../../common/ports/engine-images.ts';
 import type { ImageArchives } from '../../../common/ports/image-archives.ts';
+import type { Chunks } from '../../../common/ports/layer-files.ts';
 import type { RpcHandler } from '../../../common/ports/rpc.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -26,8 +27,6 @@ import { ImageLayers, needsWhole, onlyWhole } from './image-layers.ts';
 import { sendLayers } from './layer-streams.ts';
 import { LayerUploads, type LayerUploadsParts } from './layer-uploads.ts';
 import { PushedImages, type PushedImagesParts } from './pushed-images.ts';
-
-type Chunks = AsyncIterable<Uint8Array>;
 
 const maxLoads = 3;
 

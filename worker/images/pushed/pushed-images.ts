@@ -19,14 +19,16 @@ import {
   newFindImageRequest,
   newFindTagRequest,
   newReportImageRequest,
+  type FindImageResponse,
+  type ImageHolder,
 } from '../../../proto/gen/images.ts';
-import type { FindImageResponse, ImageHolder } from '../../../proto/gen/images.ts';
 import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
 import { ImageIdentity } from '../../../common/run/image-archive/image-identity.ts';
 import { metered } from '../../../common/run/image-archive/metered.ts';
 import { readerOf, TarReader } from '../../../common/run/image-archive/tar.ts';
 import { untaggedArchive } from '../../../common/run/image-archive/untagged-archive.ts';
 import { deadlines } from '../../deadlines.ts';
+import type { Progress } from '../../executor/contract.ts';
 import { isDiskFull, withRoom, type Expect, type ImageRoomParts } from '../image-room.ts';
 import { EarlyLoads } from './early-loads.ts';
 import { needsWhole, type ImageLayers, type LayerJob } from './image-layers.ts';
@@ -42,7 +44,6 @@ const tagSearchMs = 3000;
 /** Pushes from this node that can be under way. */
 const maxOffers = 256;
 
-type Progress = (message: string) => void;
 type ByteProgress = NonNullable<LayerFetch<void>['progress']>;
 
 export interface PushedImagesParts extends ImageRoomParts {

@@ -149,8 +149,7 @@ export class TunnelTest {
     if (peer === undefined || kind === undefined) return;
     if (bytes[layout.isResponse] === 0) send(peer, kind, bytes.with(layout.isResponse, 1));
     else if (round?.number === view.getUint32(layout.round)) {
-      const answered = round.answered.get(peer.nodeId) ?? new Set();
-      round.answered.set(peer.nodeId, answered.add(kind));
+      round.answered.getOrInsertComputed(peer.nodeId, () => new Set()).add(kind);
     }
   }
 }

@@ -1,5 +1,6 @@
 import type { Commands } from '../../../common/ports/commands.ts';
-import { isShoalError, refused, type ShoalError } from '../../../common/pure/errors.ts';
+import { refused, type ShoalError } from '../../../common/pure/errors.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import { firewalldCalls, readZones } from '../../dataplane/firewall/firewalld.ts';
 import type { Openings } from '../../dataplane/firewall/openings.ts';
 import { isUfwActive, ufwCalls } from '../../dataplane/firewall/ufw.ts';
@@ -58,12 +59,8 @@ export class FirewallTools {
     args: readonly string[],
     signal: AbortSignal,
   ): Promise<string> {
-    try {
-      return (await this.#commands.run({ program, args }, signal)).stdout;
-    } catch (error) {
-      if (isShoalError(error) && error.code === 'notFound') return '';
-      throw error;
-    }
+    const result = await unlessCode('notFound', this.#commands.run({ program, args }, signal));
+    return result?.stdout ?? '';
   }
 }
 

@@ -1,7 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
-import { startProgram, type RunningProgram } from '../../../common/platform/programs.ts';
+import {
+  startProgram,
+  signalProcess,
+  type RunningProgram,
+} from '../../../common/platform/programs.ts';
 import type { CommandResult } from '../../../common/ports/commands.ts';
 
 /**
@@ -103,11 +107,7 @@ export class Launcher {
   #discard(shell: RunningProgram): void {
     if (this.#shell !== shell || shell.pid === undefined) return;
     this.#shell = undefined;
-    try {
-      process.kill(-shell.pid, 'SIGKILL');
-    } catch {
-      // Its whole process group has ended already.
-    }
+    signalProcess(-shell.pid, 'SIGKILL');
   }
 }
 

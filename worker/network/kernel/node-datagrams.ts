@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { messageOf, ShoalError } from '../../../common/pure/errors.ts';
 import type { BindUdp } from '../datagrams.ts';
 
 export const bindUdp: BindUdp = async (local, receive) => {
@@ -15,8 +15,7 @@ export const bindUdp: BindUdp = async (local, receive) => {
     await bound;
   } catch (cause) {
     socket.close();
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    const message = `cannot listen on port ${local.port}/udp: ${reason}`;
+    const message = `cannot listen on port ${local.port}/udp: ${messageOf(cause)}`;
     throw new ShoalError('unavailable', message, { cause });
   }
   return {

@@ -1,7 +1,7 @@
 import { rename, rm, stat } from 'node:fs/promises';
 import { shortSocketPath } from '../../../common/platform/socket-path.ts';
 import type { ByteStream, Net, StreamListener } from '../../../common/ports/net.ts';
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import type { ProxyFiles } from './files.ts';
 
 /** Whether the file at the control socket's path still belongs to this process. */
@@ -57,21 +57,12 @@ export class ControlSocket implements AsyncDisposable {
 
 /** True when a proxy already answers for this data root. */
 export async function isServed(files: ProxyFiles, net: Net, signal: AbortSignal): Promise<boolean> {
-  try {
-    const stream = await net.dial({ kind: 'unix', path: files.socket }, signal);
-    stream.destroy();
-    return true;
-  } catch (error) {
-    if (!isShoalError(error)) throw error;
-    return false;
-  }
+  const stream = await orUndefined(net.dial({ kind: 'unix', path: files.socket }, signal));
+  stream?.destroy();
+  return stream !== undefined;
 }
 
 async function inodeOf(path: string): Promise<number | undefined> {
-  try {
-    const { ino } = await stat(path);
-    return ino;
-  } catch {
-    return undefined;
-  }
+  const found = await stat(path).catch(() => undefined);
+  return found?.ino;
 }

@@ -39,22 +39,16 @@ export class LogFile {
  */
 export class FileLog implements Log {
   readonly #file: LogFile;
-  readonly #fields: LogFields;
 
-  constructor(path: string, fields: LogFields = {}, file: LogFile = new LogFile(path)) {
-    this.#file = file;
-    this.#fields = fields;
+  constructor(path: string) {
+    this.#file = new LogFile(path);
   }
 
   at(level: LogLevel, message: string, fields: LogFields = {}): void {
     if (level === 'debug') return;
     const time = new Date().toISOString();
-    const line = { time, level, message, ...this.#fields, ...fields };
+    const line = { time, level, message, ...fields };
     this.#file.append(`${JSON.stringify(line, plainError)}\n`);
-  }
-
-  with(fields: LogFields): Log {
-    return new FileLog('', { ...this.#fields, ...fields }, this.#file);
   }
 }
 

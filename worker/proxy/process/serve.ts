@@ -2,6 +2,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import type { Log } from '../../../common/ports/log.ts';
 import type { Net } from '../../../common/ports/net.ts';
+import { unlessThrown } from '../../../common/pure/errors.ts';
 import { dnsPort } from '../../../common/pure/net/data-plane.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
@@ -211,12 +212,10 @@ function watch(socket: ControlSocket, end: (ending: Ending) => void): void {
 
 /** The addresses of this machine's running interfaces, except link-local IPv6 ones. Empty when they cannot be read. */
 function hostAddresses(): readonly string[] {
-  try {
-    const all = Object.values(networkInterfaces()).flatMap((entries) => entries ?? []);
-    return all.filter(({ scopeid }) => (scopeid ?? 0) === 0).map(({ address }) => address);
-  } catch {
-    return [];
-  }
+  const all = Object.values(unlessThrown(networkInterfaces) ?? {}).flatMap(
+    (entries) => entries ?? [],
+  );
+  return all.filter(({ scopeid }) => (scopeid ?? 0) === 0).map(({ address }) => address);
 }
 
 /** How many files this process may open. Node has raised the soft limit to the hard one at its start. */

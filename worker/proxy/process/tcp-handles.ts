@@ -1,4 +1,5 @@
 import { getSystemErrorName } from 'node:util';
+import { unlessThrown } from '../../../common/pure/errors.ts';
 
 /** A libuv TCP handle. Its methods return 0 or a negative errno. */
 export interface TcpHandle {
@@ -96,11 +97,7 @@ interface StreamBinding {
 export function tcpHandles(version: string = process.versions.node): TcpHandles | undefined {
   if (!knownMajors.includes(version.split('.')[0] ?? '')) return undefined;
   if (getSystemErrorName(endOfFile) !== 'EOF') return undefined;
-  try {
-    return fromBindings(bindingOf('tcp_wrap'), bindingOf('stream_wrap'));
-  } catch {
-    return undefined;
-  }
+  return unlessThrown(() => fromBindings(bindingOf('tcp_wrap'), bindingOf('stream_wrap')));
 }
 
 function bindingOf<T>(name: string): T {

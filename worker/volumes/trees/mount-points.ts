@@ -27,8 +27,7 @@ export function withMountPoints(
       if (byPath.get(parent)?.kind !== 'directory') break;
       const path = parent === '' ? name : `${parent}/${name}`;
       const kind = isFile && path === whole ? 'file' : 'directory';
-      if (!byPath.has(path))
-        byPath.set(path, { path, kind, mode: 0o755, uid: 0, gid: 0, data: new Uint8Array() });
+      byPath.getOrInsert(path, { path, kind, mode: 0o755, uid: 0, gid: 0, data: new Uint8Array() });
       parent = path;
     }
   }

@@ -12,7 +12,6 @@ import type {
   EngineEvent,
   EngineFilters,
   EngineInfo,
-  EnginePing,
   EngineVersion,
   EventsOptions,
   HealthStatus,
@@ -264,9 +263,8 @@ export class FakeEngine implements EngineApi {
 
   // The `EngineApi` methods, which Shoal calls.
 
-  async ping(signal: AbortSignal): Promise<EnginePing> {
-    const answer = { ApiVersion: '1.41', OSType: 'linux' };
-    return await this.#gate.pass('ping', limits.enginePingMs, signal, () => answer);
+  async ping(signal: AbortSignal): Promise<void> {
+    await this.#gate.pass('ping', limits.enginePingMs, signal, () => undefined);
   }
 
   async version(signal: AbortSignal): Promise<EngineVersion> {

@@ -176,8 +176,8 @@ function remove(path: RegExp, action: (call: Call) => Promise<void>): Route {
 }
 
 async function ping({ engine, signal }: Call): Promise<FakeHttpResponse> {
-  const answer = await engine.ping(signal);
-  const headers = { 'api-version': answer.ApiVersion, ostype: answer.OSType };
+  await engine.ping(signal);
+  const headers = { 'api-version': '1.41', ostype: 'linux' };
   return { status: 200, headers: { ...headers, 'content-type': 'text/plain' }, body: 'OK' };
 }
 

@@ -4,6 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import { maxTreeBytes, type TreeEntry } from '../../../../common/pure/stacks/file-tree.ts';
 import type { DiskRoom } from '../../../../common/ports/disk-room.ts';
+import { counted } from '../../../../common/pure/text/phrases.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
 import type { FileWork } from '../../trees/port.ts';
 import type { FileJobs, FoundEntry, NewEntry } from './thread/jobs.ts';
@@ -51,9 +52,7 @@ export class BulkFiles {
       const own = batch.map((one) => ({ ...one, data: new Uint8Array(one.twin ? [] : one.data) }));
       await this.run('write', root, own);
     }
-    work.progress?.(
-      `flushing ${entries.length} project file${entries.length === 1 ? '' : 's'} to disk`,
-    );
+    work.progress?.(`flushing ${counted(entries.length, 'project file')} to disk`);
     const paths = entries.filter(({ kind }) => kind !== 'link').map(({ path }) => path);
     if (paths.length <= fewEntries) return await this.run('flush', root, paths);
     const flushed = runProgram('sync', ['-f', root]);

@@ -142,7 +142,7 @@ describe('figures', () => {
       1: { requests: 1400, errors: 0, latencySumMs: 35_000 },
       2: { requests: 100, errors: 50 },
     });
-    expect(rig.read(Infinity, (version) => version > 1).byNode.get('n1').requests).toBe(100);
+    expect(rig.read(Infinity, (version) => version > 1).sum.requests).toBe(100);
     expect(rig.read(60_000)).toMatchObject({ sum: { requests: 0 }, isComplete: true });
     expect(rig.read(1000).lastActiveMs - endMs).toBeLessThanOrEqual(500);
   });
