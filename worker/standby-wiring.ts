@@ -11,16 +11,14 @@ export function newStandbys(
   links: StandbyLinks,
   reportChanged: () => void,
 ): NodeStandbys | undefined {
-  const { standbyHost: host, volumeHost, nodeId, clock, log } = parts;
+  const { standbyHost: host, volumeHost } = parts;
   const volumes = servers.volumes?.pairs;
   if (host === undefined || volumeHost === undefined || volumes === undefined) return undefined;
   return new NodeStandbys({
-    nodeId,
+    ...parts,
     host,
     links,
     volumes,
-    clock,
-    log,
     reportChanged,
     idMapping: async (signal) => (await volumeHost.storage(signal)).idMapping,
     session: () => {

@@ -321,18 +321,16 @@ function newSessionServers(
 }
 
 function newAttachments(
-  { engine, clock, log }: WorkerParts,
+  parts: WorkerParts,
   journal: Journal,
   networks: NodeNetworks,
   agent: () => Agent,
 ): NodeAttachments {
   return new NodeAttachments({
-    engine,
+    ...parts,
     bridges: networks,
     networks: () => journal.content.topology?.networks ?? [],
     whenRouted: (id, signal) => agent().whenRouted({ setId: id, memberId: id }, signal),
-    clock,
-    log,
   });
 }
 
@@ -384,17 +382,16 @@ function newWatches(
 }
 
 function newMemoryWatch(
-  { gauges, memory, clock, log }: WorkerParts,
+  { gauges, memory, ...parts }: WorkerParts,
   journal: Journal,
   changed: () => void,
   executor: () => DockerExecutor,
 ): MemoryWatch | undefined {
   if (gauges === undefined || memory === undefined) return undefined;
   return new MemoryWatch({
+    ...parts,
     gauges,
     memory,
-    clock,
-    log,
     changed,
     tasks: () => journal.content.assignments.values(),
     inspect: (taskId, signal) => executor().inspect(taskId, signal),
@@ -402,19 +399,17 @@ function newMemoryWatch(
 }
 
 function withLogServer(
-  { engine, clock, log }: WorkerParts,
+  parts: WorkerParts,
   keeping: LogKeeping,
   journal: Journal,
   executor: DockerExecutor,
 ): Pick<AgentParts, 'logs' | 'logArchive' | 'logKeeper'> {
   const logs = new LogServer({
-    engine,
+    ...parts,
     keptLogs: keeping.keptLogs,
     inspect: executor.inspect.bind(executor),
     mayRestart: (id) =>
       mayRestart(journal.content.assignments.get(id), journal.content.statuses.get(id)?.status),
-    clock,
-    log,
   });
   return { ...keeping, logs };
 }

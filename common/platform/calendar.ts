@@ -1,7 +1,7 @@
 import { Cron } from 'croner';
 
 import type { Calendar, NextTime, Schedule } from '../pure/time/calendar.ts';
-import { unlessThrown } from '../pure/errors.ts';
+import { messageOf, unlessThrown } from '../pure/errors.ts';
 
 /** The calendar of the croner library, with the time zone database that Node carries. */
 export const systemCalendar: Calendar = { next, zoneName };
@@ -18,7 +18,7 @@ function next({ pattern, timeZone }: Schedule, afterMs: number): NextTime {
         : nextTimeOfDay({ pattern, timeZone }, afterMs);
     return atMs === undefined ? { kind: 'never' } : { kind: 'at', atMs };
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     return { kind: 'badPattern', reason: message.replace(/^Cron\w*: /, '').replace(/\.$/, '') };
   }
 }

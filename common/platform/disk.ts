@@ -30,17 +30,17 @@ const durableFlags = constants.O_WRONLY | constants.O_DSYNC;
 /** `Disk` on the real file system. `makeDirectory` behaves like `mkdir -p`. */
 export class NodeDisk implements Disk {
   async open(path: string, mode: 'create' | 'write' | 'read'): Promise<DiskFile> {
-    const handle = await mapped(path, async () => await open(path, openFlags[mode], fileMode));
+    const handle = await mapped(path, () => open(path, openFlags[mode], fileMode));
     return new NodeFile(path, handle);
   }
 
   async readFile(path: string): Promise<Uint8Array> {
-    const content = await mapped(path, async () => await readFile(path));
+    const content = await mapped(path, () => readFile(path));
     return plain(content);
   }
 
   async list(path: string): Promise<readonly DiskEntry[]> {
-    const names = await mapped(path, async () => await readdir(path));
+    const names = await mapped(path, () => readdir(path));
     names.sort();
     const entries: DiskEntry[] = [];
     while (names.length > 0) {
@@ -61,13 +61,11 @@ export class NodeDisk implements Disk {
   }
 
   async makeDirectory(path: string): Promise<void> {
-    await mapped(path, async () => await mkdir(path, { recursive: true, mode: directoryMode }));
+    await mapped(path, () => mkdir(path, { recursive: true, mode: directoryMode }));
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await mapped(from, async () => {
-      await rename(from, to);
-    });
+    await mapped(from, () => rename(from, to));
   }
 
   async remove(path: string): Promise<void> {
@@ -79,9 +77,7 @@ export class NodeDisk implements Disk {
   }
 
   async removeTree(path: string): Promise<void> {
-    await mapped(path, async () => {
-      await rm(path, { recursive: true, force: true });
-    });
+    await mapped(path, () => rm(path, { recursive: true, force: true }));
   }
 
   async syncDirectory(path: string): Promise<void> {
@@ -92,7 +88,7 @@ export class NodeDisk implements Disk {
   }
 
   async freeBytes(path: string): Promise<number> {
-    const figures = await mapped(path, async () => await statfs(path));
+    const figures = await mapped(path, () => statfs(path));
     return figures.bavail * figures.bsize;
   }
 }
@@ -126,9 +122,7 @@ class NodeFile implements DiskFile {
   }
 
   async write(offset: number, bytes: Uint8Array): Promise<void> {
-    await mapped(this.#path, async () => {
-      await writeAll(this.#handle, offset, bytes);
-    });
+    await mapped(this.#path, () => writeAll(this.#handle, offset, bytes));
   }
 
   async writeDurably(offset: number, bytes: Uint8Array): Promise<void> {
@@ -140,19 +134,15 @@ class NodeFile implements DiskFile {
   }
 
   async sync(): Promise<void> {
-    await mapped(this.#path, async () => {
-      await this.#handle.datasync();
-    });
+    await mapped(this.#path, () => this.#handle.datasync());
   }
 
   async truncate(bytes: number): Promise<void> {
-    await mapped(this.#path, async () => {
-      await this.#handle.truncate(bytes);
-    });
+    await mapped(this.#path, () => this.#handle.truncate(bytes));
   }
 
   async size(): Promise<number> {
-    const figures = await mapped(this.#path, async () => await this.#handle.stat());
+    const figures = await mapped(this.#path, () => this.#handle.stat());
     return figures.size;
   }
 

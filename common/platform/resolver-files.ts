@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 
 import type { ResolverFiles } from '../ports/resolver-files.ts';
-import { ShoalError, unlessThrown } from '../pure/errors.ts';
+import { messageOf, ShoalError, unlessThrown } from '../pure/errors.ts';
 import type { RemappedRoot } from '../pure/volumes/id-mapping.ts';
 import { noDnsSettings, overrideDns, parseResolvConf } from '../pure/net/resolv-conf.ts';
 import type { DnsSettings } from '../pure/net/resolv-conf.ts';
@@ -69,6 +69,5 @@ function hostSettings(): DnsSettings {
 }
 
 function failure(cause: unknown): ShoalError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  return new ShoalError('storageFailed', reason, { cause });
+  return new ShoalError('storageFailed', messageOf(cause), { cause });
 }

@@ -53,8 +53,6 @@ export interface EngineApi {
   createExec(container: string, body: ExecBody, signal: AbortSignal): Promise<string>;
   /** Starts that command unless it has been started, and waits for its end. */
   finishExec(execId: string, signal: AbortSignal): Promise<ExecResult>;
-  /** Sends `signalName` (`SIGKILL`, ...); `conflict` when the container does not run. */
-  killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void>;
   /** Fails with `conflict` if the name is taken. */
   renameContainer(container: string, name: string, signal: AbortSignal): Promise<void>;
   /** Resolves when the container is gone, also if another caller's removal was already in progress. */
@@ -96,7 +94,7 @@ export interface EngineApi {
    * Creates a network. Fails with `conflict` if the name is taken, `engineRefused` if the subnet
    * overlaps another.
    */
-  createNetwork(body: NetworkCreateBody, signal: AbortSignal): Promise<NetworkCreated>;
+  createNetwork(body: NetworkCreateBody, signal: AbortSignal): Promise<void>;
   /** Inspects a network. Here and below, `network` is an id or a name. */
   inspectNetwork(network: string, signal: AbortSignal): Promise<NetworkDetails>;
   removeNetwork(network: string, signal: AbortSignal): Promise<void>;
@@ -472,10 +470,6 @@ export interface NetworkCreateBody {
   readonly IPAM: { readonly Driver: 'default'; readonly Config: readonly IpamConfig[] };
   readonly Options: StringMap;
   readonly Labels: StringMap;
-}
-
-export interface NetworkCreated {
-  readonly Id: string;
 }
 
 export interface NetworkDetails {

@@ -33,7 +33,7 @@ export type AwaitChallenge = (
   signal: AbortSignal,
 ) => Promise<readonly string[]>;
 
-interface OrderParts {
+export interface OrderParts {
   readonly platform: HttpsPlatform;
   readonly records: CertificateRecords;
   readonly clock: Clock;

@@ -1,14 +1,12 @@
-import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { StoreView } from '../store/view.ts';
 import { AcmeError } from './acme-messages.ts';
-import { issueAcme, type AwaitChallenge } from './acme-order.ts';
+import { issueAcme, type OrderParts } from './acme-order.ts';
 import { acmeSettingsOf } from './acme-settings.ts';
 import { issueInternal, type IssuedCertificate } from './internal-ca.ts';
 import { keyPemOf } from './pem-blocks.ts';
-import type { HttpsPlatform } from './port.ts';
-import { hostId, internalIssuer, type CertificateRecords } from './records.ts';
+import { hostId, internalIssuer } from './records.ts';
 import { earlyRenewalsAfter, nextFailure, renewalMs, type Goal } from './schedule.ts';
 
 /** Deadline of one attempt to complete an ACME order. */
@@ -16,12 +14,8 @@ const acmeAttemptMs = 300_000;
 /** The same with DNS-01. lego waits up to an hour for the slowest providers. */
 const dnsAttemptMs = 4_200_000;
 
-export interface AttemptParts {
-  readonly platform: HttpsPlatform;
-  readonly records: CertificateRecords;
+export interface AttemptParts extends Omit<OrderParts, 'settings' | 'provider'> {
   readonly view: () => StoreView;
-  readonly awaitChallenge: AwaitChallenge;
-  readonly clock: Clock;
   readonly log: Log;
 }
 

@@ -30,8 +30,12 @@ export function tasksAffectedBy(view: StoreView, event: StoreEvent): readonly Ta
   );
 }
 
+export function tasksRegroupedOrFreedBy(view: StoreView, event: StoreEvent): readonly TaskRow[] {
+  return [...tasksRegroupedBy(view, event), ...tasksFreedBy(view, event)];
+}
+
 /** The tasks that may have begun or ceased to wait for their placement group. */
-export function tasksRegroupedBy(view: StoreView, event: StoreEvent): readonly TaskRow[] {
+function tasksRegroupedBy(view: StoreView, event: StoreEvent): readonly TaskRow[] {
   if (!mayRegroup(event)) return [];
   return groupsAmong(view)
     .flat()

@@ -1,4 +1,5 @@
 import { Impairment, NodeState } from '../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../proto/gen/specs.ts';
 import type { NodeRow } from '../store/rows.ts';
 
 /**
@@ -43,4 +44,9 @@ export function impairmentOf(node: Pick<NodeRow, 'status'> | undefined): Impairm
   return engineAvailable || impairment === Impairment.diskStalled
     ? impairment
     : Impairment.engineStalled;
+}
+
+export function isReadyAndActive(node: NodeRow | undefined): boolean {
+  if (node?.status.state !== NodeState.nodeReady) return false;
+  return node.spec.availability === NodeAvailability.active;
 }

@@ -1,4 +1,5 @@
 import { addTo } from '../../common/pure/counts.ts';
+import { labelValue } from '../specs/nodes/constraint.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -9,7 +10,6 @@ import { readyFilter } from './filters/ready.ts';
 import { noLoad, withTasks, type NodeIndex, type NodeLoad } from './node-index.ts';
 import { isNearlyFull } from './node-score.ts';
 import { demandOf } from './place-group.ts';
-import { labelValue } from './spread.ts';
 import { unreachedNodes } from '../specs/nodes/paths.ts';
 import { describeImpairment, healthOf } from '../lifecycle/node-health.ts';
 

@@ -1,4 +1,4 @@
-import type { NodeRow } from '../store/rows.ts';
+import { labelValue } from '../specs/nodes/constraint.ts';
 import type { Candidate } from './candidate.ts';
 import { isBetter, reluctanceOf, type NodeScore, type Reluctance } from './node-score.ts';
 
@@ -63,22 +63,6 @@ function branchOf(
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .map(([, group]) => branchOf(group, rest, offers));
   return new Fork(branches);
-}
-
-const nodeLabelPrefix = 'node.labels.';
-const engineLabelPrefix = 'engine.labels.';
-
-/** Returns the node's value for a spread preference; empty if the node lacks the label. */
-export function labelValue(node: NodeRow, path: string): string {
-  const lower = path.toLowerCase();
-  if (lower.startsWith(nodeLabelPrefix)) {
-    return node.spec.labels.get(path.slice(nodeLabelPrefix.length)) ?? '';
-  }
-  if (lower.startsWith(engineLabelPrefix)) {
-    const labels = node.status.description?.engineLabels;
-    return labels?.get(path.slice(engineLabelPrefix.length)) ?? '';
-  }
-  return '';
 }
 
 class Fork implements Branch {

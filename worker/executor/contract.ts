@@ -6,6 +6,7 @@ import type {
   TaskStatus,
   ImagePaths,
 } from '../../proto/gen/objects.ts';
+import type { ContainerInfo } from '../task/step.ts';
 
 export interface MemoryKill {
   /** The time of the latest kill; 0 if the daemon has missed the engine's event. */
@@ -18,16 +19,9 @@ export interface MemoryKill {
 export type Progress = (message: string) => void;
 
 /** The state of one task's container, as reported by the engine. */
-export interface ContainerView {
+export interface ContainerView extends ContainerInfo {
   readonly taskId: string;
   readonly containerId: string;
-  /** `created`: never started. `exited`: the container ran, or failed to start, and has ended. */
-  readonly state: 'created' | 'running' | 'exited';
-  /**
-   * `none`: neither the image nor the spec has a health check. `unknown`: no result since the
-   * container was paused, and an unhealthy result will not emit an event.
-   */
-  readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy' | 'unknown';
   /** The `healthNote` of the last health check, if it has failed. */
   readonly failedCheck?: string | undefined;
   /** Absent without a health check. */
@@ -36,11 +30,6 @@ export interface ContainerView {
   /** Set by the agent if the container has ended with its engine or its machine. */
   readonly isInterrupted?: true;
   readonly pid: number;
-  readonly exitCode: number;
-  /** The engine's error message when the container failed to start; otherwise empty. */
-  readonly error: string;
-  /** Explains an exit code other than 0, as after an OOM kill. */
-  readonly exitCause?: string | undefined;
   /** Set if a process of the current run was killed for lack of memory. The container may have survived that. */
   readonly memoryKill?: MemoryKill;
   readonly startedAtMs: number;

@@ -120,7 +120,7 @@ export class NodeNetworks implements NetworkSink {
   #untrustingDevices: readonly string[] = [];
 
   constructor(parts: NodeNetworksParts) {
-    const { nodeId, engine, commands, clock, log } = parts;
+    const { nodeId, engine, commands } = parts;
     const countRepairs = repairCounter(parts.metrics ?? noMetrics);
     this.#parts = parts;
     this.#countRepairs = countRepairs;
@@ -129,8 +129,7 @@ export class NodeNetworks implements NetworkSink {
     this.standbyLinks = this.#newStandbyLinks();
     this.#bridges = new Bridges(engine, nodeId, (network) => parts.guard.refusal(network));
     this.#bridgeReconciler = new BridgeReconciler({
-      nodeId,
-      clock,
+      ...parts,
       bridges: this.#bridges,
       topology: () => this.#topology,
       sets: () => this.#sets.values(),
@@ -149,24 +148,19 @@ export class NodeNetworks implements NetworkSink {
       },
     });
     this.#stale = new StaleState({
-      commands,
-      clock,
-      log,
+      ...parts,
       value: (collection, key) => this.#kernel.value(collection, key),
       containerPids: this.#containerPids.bind(this),
     });
     this.#kernel = new KernelState({
-      nodeId,
+      ...parts,
       tools,
-      hostFiles: parts.hostFiles,
-      log,
       countRepairs,
       planned: (plan) => {
         parts.planned?.(plan);
         this.#reversePath.planned(plan);
         this.#tunnelTest.planChanged();
       },
-      routesChanged: parts.routesChanged,
       foundUntrusting: this.#replaceUntrusting.bind(this),
       hasOtherGateway: parts.hasOtherGateway ?? (() => false),
       desired: () => ({

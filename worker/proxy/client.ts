@@ -1,6 +1,3 @@
-import type { Clock } from '../../common/ports/clock.ts';
-import type { Log } from '../../common/ports/log.ts';
-import type { Metrics } from '../../common/ports/metrics.ts';
 import type { ByteStream, Net } from '../../common/ports/net.ts';
 import type { NetworkSink } from '../../proto/ports/network-sink.ts';
 import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
@@ -30,7 +27,7 @@ import { planProxyPorts } from '../dataplane/port-plan.ts';
 import { NamesFeed } from './names-feed.ts';
 import type { ProxyStatus, PublishedPorts, RouteCertificates, ServiceNames } from './port.ts';
 import { encodeCertificates, encodeEndpoints, isSupported, ProxySession } from './session.ts';
-import { ProxyWatchdog, type ProxyKiller } from './watchdog.ts';
+import { ProxyWatchdog, type ProxyKiller, type WatchdogDependencies } from './watchdog.ts';
 import { maxProxyRequests } from './limits.ts';
 import { deadlines } from '../deadlines.ts';
 import { restrictsAccess } from '../../common/pure/routes/service-routes.ts';
@@ -59,13 +56,10 @@ export interface ProxySpawner extends ProxyKiller {
   prepareReplacement?(pid: number): Promise<void>;
 }
 
-export interface ClientDependencies {
+export interface ClientDependencies extends WatchdogDependencies {
   readonly net: Net;
-  readonly clock: Clock;
   readonly random: Random;
-  readonly log: Log;
   readonly spawner: ProxySpawner;
-  readonly metrics?: Metrics;
   /** Control socket of the proxy process. */
   readonly socketPath: string;
   /** The daemon's process id, which is sent to the proxy in the hello message. */

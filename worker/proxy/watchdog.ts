@@ -24,7 +24,7 @@ export interface ProxyKiller {
   killFrozen?(pid: number | undefined): Promise<number | undefined>;
 }
 
-interface WatchdogDependencies {
+export interface WatchdogDependencies {
   readonly clock: Clock;
   readonly log: Log;
   readonly spawner: ProxyKiller;

@@ -4,12 +4,17 @@ import { isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 
 /** The state of a task's container, as input to `stepTask`. */
 export interface ContainerInfo {
+  /** `created`: never started. `exited`: the container ran, or failed to start, and has ended. */
   readonly state: 'created' | 'running' | 'exited';
+  /**
+   * `none`: neither the image nor the spec has a health check. `unknown`: no result since the
+   * container was paused, and an unhealthy result will not emit an event.
+   */
   readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy' | 'unknown';
   readonly exitCode: number;
   /** The engine's error message for a failed start or a kill; otherwise empty. */
   readonly error: string;
-  /** Explains an exit code other than 0. */
+  /** Explains an exit code other than 0, as after an OOM kill. */
   readonly exitCause?: string | undefined;
 }
 

@@ -93,15 +93,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   const databases =
     host.databases && new TaskDatabases({ host: host.databases, clock, log, changed: refresh });
   const shadows = backupPorts && new CheckpointReclaimer({ ...parts, ...backupPorts, refresh });
-  const inventory: Inventory = new Inventory({
-    databases,
-    shadows,
-    nodeId,
-    host,
-    clock,
-    log,
-    changed,
-  });
+  const inventory: Inventory = new Inventory({ ...parts, databases, shadows, host, changed });
   const copies = new LocalCopies({ ...parts, host: retryingHost(host, clock), changed: refresh });
   const pairs =
     standbyHost && host.pairs && new NodePairs({ ...parts, host: host.pairs, standbyHost, copies });

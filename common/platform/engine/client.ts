@@ -17,7 +17,6 @@ import type {
   ImageDetails,
   ManagedPlugin,
   NetworkCreateBody,
-  NetworkCreated,
   NetworkDetails,
   PullProgress,
   ExecBody,
@@ -169,11 +168,6 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     };
   }
 
-  async killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void> {
-    const path = `${containerPath(container)}/kill?signal=${encodeURIComponent(signalName)}`;
-    await this.#work('POST', path, signal);
-  }
-
   async renameContainer(container: string, name: string, signal: AbortSignal): Promise<void> {
     const path = `${containerPath(container)}/rename?name=${encodeURIComponent(name)}`;
     await this.#work('POST', path, signal);
@@ -249,8 +243,8 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     }
   }
 
-  async createNetwork(body: NetworkCreateBody, signal: AbortSignal): Promise<NetworkCreated> {
-    return { Id: textOf(await this.#work('POST', '/networks/create', signal, body), 'Id') };
+  async createNetwork(body: NetworkCreateBody, signal: AbortSignal): Promise<void> {
+    await this.#work('POST', '/networks/create', signal, body);
   }
 
   async inspectNetwork(network: string, signal: AbortSignal): Promise<NetworkDetails> {

@@ -1,3 +1,4 @@
+import { bounded } from '../../run/rpc/bounded.ts';
 import { awakeTimer } from './awake-timer.ts';
 import {
   connectivityState,
@@ -52,7 +53,7 @@ export class GrpcChannel implements DialedChannel {
     options: CallOptions,
   ): Promise<Response> {
     this.#begin(options.signal);
-    const bytes = bounded(method, request);
+    const bytes = bounded(method.encodeRequest(request), method.name);
     if (method.sharesStream) return await this.#ask(method, bytes, options);
     const { promise, resolve, reject } = Promise.withResolvers<Response>();
     const call = this.#client.makeUnaryRequest<Uint8Array, Response>(
@@ -80,7 +81,7 @@ export class GrpcChannel implements DialedChannel {
     options: CallOptions,
   ): AsyncGenerator<Response, void, undefined> {
     this.#begin(options.signal);
-    const bytes = bounded(method, request);
+    const bytes = bounded(method.encodeRequest(request), method.name);
     const call = this.#client.makeServerStreamRequest<Uint8Array, Response>(
       pathOf(method.name),
       bufferOf,
@@ -188,12 +189,4 @@ export class GrpcChannel implements DialedChannel {
 
 function callOptions(deadlineMs: number | undefined): GrpcCallOptions {
   return deadlineMs === undefined ? {} : { deadline: Date.now() + deadlineMs };
-}
-
-function bounded<Request>(method: RpcMethod<Request, unknown>, request: Request): Uint8Array {
-  const bytes = method.encodeRequest(request);
-  if (bytes.length <= limits.rpcMessageBytes) return bytes;
-  throw new ShoalError('limitExceeded', 'message is too large', {
-    fields: { method: method.name, bytes: bytes.length, maxBytes: limits.rpcMessageBytes },
-  });
 }

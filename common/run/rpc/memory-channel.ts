@@ -11,6 +11,7 @@ import type { ConnectionServer, NodeConnection } from '../../ports/streams.ts';
 import { isShoalError, ShoalError } from '../../pure/errors.ts';
 import { InvariantError } from '../../pure/invariant.ts';
 import { limits } from '../../pure/limits.ts';
+import { bounded } from './bounded.ts';
 import { memoryConnection } from './memory-connection.ts';
 import { TaskGroup } from '../task-group.ts';
 import { MemoryCall } from './memory-call.ts';
@@ -122,9 +123,7 @@ export class MemoryRpcChannel implements RpcChannel {
     using open = this.#begin(method.name, options, limits.rpcUnaryMs);
     const answer = new StreamQueue(limits.rpcMessageBytes);
     const inbound: Inbound = { call: open.call, name: method.name, request: bytes };
-    this.#serve(inbound, answer, async () => {
-      await this.#answer(inbound, answer);
-    });
+    this.#serve(inbound, answer, () => this.#answer(inbound, answer));
     const reply = await open.call.race(answer.take());
     if (reply === undefined) throw connectionLost();
     return method.decodeResponse(reply);
@@ -139,9 +138,7 @@ export class MemoryRpcChannel implements RpcChannel {
     using open = this.#begin(method.name, options, undefined);
     const messages = new StreamQueue(maxRpcStreamBytes);
     const inbound: Inbound = { call: open.call, name: method.name, request: bytes };
-    this.#serve(inbound, messages, async () => {
-      await this.#stream(inbound, messages);
-    });
+    this.#serve(inbound, messages, () => this.#stream(inbound, messages));
     for (;;) {
       const message = await open.call.race(messages.take());
       if (message === undefined) return;
@@ -276,13 +273,6 @@ interface Deadline {
   readonly deadlineMs: number;
   /** Aborting this controller cancels the deadline timer. */
   readonly timer: AbortController;
-}
-
-function bounded(bytes: Uint8Array, method: string): Uint8Array {
-  if (bytes.length <= limits.rpcMessageBytes) return bytes;
-  throw new ShoalError('limitExceeded', 'message is too large', {
-    fields: { method, bytes: bytes.length, maxBytes: limits.rpcMessageBytes },
-  });
 }
 
 /**

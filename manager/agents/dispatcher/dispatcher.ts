@@ -1,7 +1,7 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { belowFloor } from '../../../common/pure/cluster/feature-levels.ts';
 import { isBelowFloor } from '../../store/levels.ts';
-import { asId, type NodeId, type SetId, type TaskId } from '../../../common/pure/ids.ts';
+import { asId, type NodeId, type TaskId } from '../../../common/pure/ids.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { ServerCall } from '../../../common/ports/rpc.ts';
@@ -34,7 +34,6 @@ import { NodeState, Table } from '../../../proto/gen/objects.ts';
 import type { DispatcherServer } from '../../../proto/rpc/dispatcher.ts';
 import { NodeClocks } from './node-clocks.ts';
 import type { EndpointAcksPort, LivenessPort } from '../observed/port.ts';
-import type { ProposerPort } from '../../proposer/port.ts';
 import type { NodeEvent, StoreEvent } from '../../store/events.ts';
 import type { StoreView } from '../../store/view.ts';
 import { streamAssignments } from './assignment-stream.ts';
@@ -48,7 +47,7 @@ import { LivenessExchange } from './liveness-exchange.ts';
 import { RemoteSessions } from './remote-sessions.ts';
 import { sessionState } from './session-state.ts';
 import { Sessions, streamInSession, type NodeSession } from './sessions.ts';
-import { StatusWriter } from './status-writer.ts';
+import { StatusWriter, type StatusWriterParts } from './status-writer.ts';
 import { machineError } from '../../../common/pure/cluster/machine-verdict.ts';
 import { MachineGate } from './machine-gate.ts';
 import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
@@ -61,10 +60,9 @@ const protocol = 1;
  */
 const returnNoticeMs = 100;
 
-export interface DispatcherParts {
+export interface DispatcherParts extends StatusWriterParts {
   /** This manager's node. */
   readonly nodeId?: NodeId;
-  readonly proposer: ProposerPort;
   /** Calls `handler` with the events of each applied entry, in order. Returns an unsubscribe function. */
   readonly subscribe: (handler: (events: readonly StoreEvent[]) => void) => () => void;
   readonly liveness: LivenessPort;
@@ -72,7 +70,6 @@ export interface DispatcherParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly newSessionId: () => string;
-  readonly newSetId: () => SetId;
 }
 
 /**
@@ -323,11 +320,9 @@ export class Dispatcher implements DispatcherServer {
   }
 
   #newBarrier(): DrainBarrier {
-    const { clock, log } = this.#parts;
     return new DrainBarrier({
+      ...this.#parts,
       view: () => this.#view,
-      clock,
-      log,
       hasSession: (nodeId) => this.#hasSession(nodeId),
       followed: (nodeId) => this.#endpointsRevision(nodeId),
       released: ({ taskId, nodeId }) => {

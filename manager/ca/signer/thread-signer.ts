@@ -12,7 +12,7 @@ import type {
   NodeSigner,
 } from '../port.ts';
 import { isPublicKey, sha256 } from './public-key.ts';
-import type { SigningAnswer, SigningJob, SigningRequest, SigningResult } from './thread/message.ts';
+import type { SigningAnswer, SigningJobs, SigningRequest } from './thread/message.ts';
 import { verifyProof } from './verify-proof.ts';
 
 /** `main.ts` where TypeScript runs directly, `main.js` in a build. */
@@ -31,21 +31,21 @@ export class ThreadSigner implements CertificateSigner, NodeSigner {
   readonly isPublicKey: NodeSigner['isPublicKey'] = isPublicKey;
   readonly sha256: NodeSigner['sha256'] = sha256;
   readonly verifyProof: NodeSigner['verifyProof'] = verifyProof;
-  readonly #waiting = new Map<number, PromiseWithResolvers<SigningResult>>();
+  readonly #waiting = new Map<number, PromiseWithResolvers<unknown>>();
   #worker: Worker | undefined;
   #idle: NodeJS.Timeout | undefined;
   #id = 0;
 
   async newKeyPair(): Promise<KeyPair> {
-    return (await this.#run({ kind: 'newKeyPair' })) as KeyPair;
+    return await this.#run('newKeyPair');
   }
 
   async selfSign(template: CertificateTemplate, keys: KeyPair): Promise<Uint8Array> {
-    return (await this.#run({ kind: 'selfSign', template, keys })) as Uint8Array;
+    return await this.#run('selfSign', template, keys);
   }
 
   async describe(certificateDer: Uint8Array): Promise<IssuerInfo> {
-    return (await this.#run({ kind: 'describe', certificateDer })) as IssuerInfo;
+    return await this.#run('describe', certificateDer);
   }
 
   async sign(
@@ -53,33 +53,36 @@ export class ThreadSigner implements CertificateSigner, NodeSigner {
     publicKeySpki: Uint8Array,
     issuer: Issuer,
   ): Promise<Uint8Array> {
-    return (await this.#run({ kind: 'sign', template, publicKeySpki, issuer })) as Uint8Array;
+    return await this.#run('sign', template, publicKeySpki, issuer);
   }
 
   async nextRoot(request: NextRootRequest): Promise<NextRoot | string> {
-    return (await this.#run({ kind: 'nextRoot', request })) as NextRoot | string;
+    return await this.#run('nextRoot', request);
   }
 
   async newSelfSigned(template: CertificateTemplate): Promise<Issuer> {
-    return (await this.#run({ kind: 'newSelfSigned', template })) as Issuer;
+    return await this.#run('newSelfSigned', template);
   }
 
   async signingRequest(host: string, keyPkcs8: Uint8Array): Promise<Uint8Array> {
-    return (await this.#run({ kind: 'signingRequest', host, keyPkcs8 })) as Uint8Array;
+    return await this.#run('signingRequest', host, keyPkcs8);
   }
 
-  async #run(job: SigningJob): Promise<SigningResult> {
+  async #run<Name extends keyof SigningJobs>(
+    method: Name,
+    ...args: Parameters<SigningJobs[Name]>
+  ): Promise<Awaited<ReturnType<SigningJobs[Name]>>> {
     // Yield first: starting a thread takes several time slices, and the caller's slice has just
     // applied the node's join.
     if (this.#worker === undefined) await nextTurn();
     clearTimeout(this.#idle);
     this.#worker ??= this.#start();
     this.#id += 1;
-    const request: SigningRequest = { id: this.#id, job };
-    const answer = Promise.withResolvers<SigningResult>();
+    const request: SigningRequest = { id: this.#id, method, args };
+    const answer = Promise.withResolvers<unknown>();
     this.#waiting.set(request.id, answer);
     this.#worker.postMessage(request);
-    return await answer.promise;
+    return (await answer.promise) as Awaited<ReturnType<SigningJobs[Name]>>;
   }
 
   #start(): Worker {

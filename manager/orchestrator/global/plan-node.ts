@@ -1,12 +1,12 @@
-import { NodeState, TaskState } from '../../../proto/gen/objects.ts';
+import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
+import { isReadyAndActive } from '../../lifecycle/node-health.ts';
+import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
-import type { StoreView } from '../../store/view.ts';
 import { isStillStopping } from '../restart/plan-restart.ts';
 import { shouldRestart } from '../restart/policy.ts';
+import type { SlotInput } from '../slot/freshness.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
-import type { Freshness } from '../slot/freshness.ts';
 import { isDown, isDescribed } from '../../store/node-status.ts';
 import { isParked } from '../../lifecycle/course.ts';
 
@@ -27,13 +27,9 @@ export type NodeStep =
 
 type StopStep = Extract<NodeStep, { readonly kind: 'stop' }>;
 
-export interface NodeInput {
-  readonly view: StoreView;
-  readonly service: ServiceRow;
+export interface NodeInput extends SlotInput {
   readonly node: NodeRow | undefined;
-  readonly slot: Slot;
   readonly matches: (node: NodeRow) => boolean;
-  readonly freshness: Freshness;
 }
 
 /**
@@ -53,7 +49,7 @@ export function planNode(input: NodeInput): NodeStep {
     const going = wanted.filter((task) => !isParked(view, task) || input.freshness.isStale(task));
     return stop(going, TaskState.shutdown);
   }
-  if (wanted.length > 0 || !isFit || !mayTake(node) || hasEndedForGood(input)) return none;
+  if (wanted.length > 0 || !isFit || !isReadyAndActive(node) || hasEndedForGood(input)) return none;
   return { kind: 'create', isWaiting: slot.tasks.some((task) => isStillStopping(view, task)) };
 }
 
@@ -66,12 +62,6 @@ function stop(tasks: readonly TaskRow[], to: StopStep['to']): NodeStep {
 
 function mayKeep(node: NodeRow): boolean {
   return !isDown(node) && node.spec.availability !== NodeAvailability.drain;
-}
-
-function mayTake(node: NodeRow): boolean {
-  return (
-    node.status.state === NodeState.nodeReady && node.spec.availability === NodeAvailability.active
-  );
 }
 
 /** True when the slot is spent and the task spec has not changed since. */

@@ -1,8 +1,7 @@
 import type { TaskMove } from '../../../proto/gen/objects.ts';
-import type { ServiceRow, TaskRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
-import type { Freshness } from '../slot/freshness.ts';
-import { isWanted, type Slot } from '../slot/slot.ts';
+import type { TaskRow } from '../../store/rows.ts';
+import type { SlotInput } from '../slot/freshness.ts';
+import { isWanted } from '../slot/slot.ts';
 
 /** The move decider's action in one slot, applied atomically. */
 export interface MoveStep {
@@ -19,13 +18,6 @@ export interface MoveStep {
   readonly continues?: TaskRow;
 }
 
-export interface MoveInput {
-  readonly view: StoreView;
-  readonly service: ServiceRow;
-  readonly slot: Slot;
-  readonly freshness: Freshness;
-}
-
 export interface MovePlan {
   readonly step?: MoveStep;
   /** When to reconcile the slot again even without a change, on the `nowMs` clock. */
@@ -37,7 +29,7 @@ export interface MovePlan {
  * what follows one that failed. One whose spec was rolled back does not count.
  */
 export function lacksReplacement(
-  { slot, freshness }: MoveInput,
+  { slot, freshness }: SlotInput,
   old: TaskRow,
   begun: TaskMove | undefined,
 ): boolean {
@@ -48,6 +40,6 @@ export function lacksReplacement(
 }
 
 /** False for a task that brings a new spec to the slot of `old`, and therefore belongs to the update. */
-export function isOfMove({ freshness }: MoveInput, task: TaskRow, old: TaskRow): boolean {
+export function isOfMove({ freshness }: SlotInput, task: TaskRow, old: TaskRow): boolean {
   return task !== old && (!freshness.isStale(old) || freshness.isStale(task));
 }

@@ -23,16 +23,16 @@ import {
   readServiceSpec,
   readStatus,
 } from '../slot/drafts.ts';
-import { Freshness } from '../slot/freshness.ts';
+import { Freshness, type SlotInput } from '../slot/freshness.ts';
 import { keptRevision } from '../slot/kept-revision.ts';
 import { parseKey, slotKeyOf, slotKeysOf } from '../slot/keys.ts';
 import { isWanted, slotIn } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { isUnconfirmed, planMove } from './plan-move.ts';
-import { tasksRegroupedBy, tasksFreedBy } from '../../lifecycle/affected.ts';
+import { tasksRegroupedOrFreedBy } from '../../lifecycle/affected.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
-import type { MoveInput, MoveStep } from './move-step.ts';
+import type { MoveStep } from './move-step.ts';
 import { deadTasksOf, hasSameDeadTasks } from '../../store/node-status.ts';
 
 /**
@@ -45,11 +45,7 @@ export class MoveDecider implements Decider {
   readonly derivedIndex = undefined;
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
-    const own = this.#ownKeys(event, view);
-    return [
-      ...own,
-      ...slotKeysOf([...tasksRegroupedBy(view, event), ...tasksFreedBy(view, event)]),
-    ];
+    return [...this.#ownKeys(event, view), ...slotKeysOf(tasksRegroupedOrFreedBy(view, event))];
   }
 
   #ownKeys(event: StoreEvent, view: StoreView): readonly string[] {
@@ -108,7 +104,7 @@ function mayMove(view: StoreView, task: TaskRow): boolean {
  * Builds the change set of a step. The slot's desired tasks and their nodes must be unchanged, so
  * that no task stops in favour of one that has just failed or lost its node.
  */
-function draftOf(input: MoveInput, step: MoveStep, now: DecideTime): Draft {
+function draftOf(input: SlotInput, step: MoveStep, now: DecideTime): Draft {
   const { view, service, slot } = input;
   const { clusterMs } = now;
   const { reason, stop, mark, create } = step;
@@ -132,7 +128,7 @@ function draftOf(input: MoveInput, step: MoveStep, now: DecideTime): Draft {
   return { reason, reads, claims: [], ops };
 }
 
-function createReplacement(input: MoveInput, step: MoveStep, clusterMs: number): Op {
+function createReplacement(input: SlotInput, step: MoveStep, clusterMs: number): Op {
   const { view, service, slot, freshness } = input;
   const { mark, stop, continues } = step;
   const old = mark?.task ?? stop[0];

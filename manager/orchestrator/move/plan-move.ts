@@ -4,15 +4,10 @@ import type { NodeRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, isUp } from '../../store/task-state.ts';
 import { courseOf, needsStandIn, nodeLoss } from '../../lifecycle/course.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
+import type { SlotInput } from '../slot/freshness.ts';
 import { isWanted } from '../slot/slot.ts';
 import { isDrainMove, msKeptForDrain } from './drain-order.ts';
-import {
-  isOfMove,
-  lacksReplacement,
-  type MoveInput,
-  type MovePlan,
-  type MoveStep,
-} from './move-step.ts';
+import { isOfMove, lacksReplacement, type MovePlan, type MoveStep } from './move-step.ts';
 import { planReturn, planStandIn } from './stand-in.ts';
 import { deadlines } from '../../deadlines.ts';
 import { healthOf, isStalled } from '../../lifecycle/node-health.ts';
@@ -21,7 +16,7 @@ import { hasRoom } from '../../scheduler/has-room.ts';
 import { isDown } from '../../store/node-status.ts';
 import { isStopped } from '../../store/replicas.ts';
 
-export function planMove(input: MoveInput, now: DecideTime): MovePlan {
+export function planMove(input: SlotInput, now: DecideTime): MovePlan {
   const own = planRunning(input, now);
   if (own.step !== undefined) return own;
   const other = planUnstarted(input, now);
@@ -35,7 +30,7 @@ export function planMove(input: MoveInput, now: DecideTime): MovePlan {
  * replacement runs. If that takes too long, a drain leaves the old task to the restart decider,
  * which stops it, and a rebalance stops the replacement instead.
  */
-function planRunning(input: MoveInput, now: DecideTime): MovePlan {
+function planRunning(input: SlotInput, now: DecideTime): MovePlan {
   const { view, slot } = input;
   const live = slot.tasks.filter(isLive);
   const old = live.find((task) => task.move !== undefined || msKeptForDrain(view, task, now) > 0);
@@ -50,7 +45,7 @@ function planRunning(input: MoveInput, now: DecideTime): MovePlan {
 }
 
 /** Gives up a task that an impaired node has not started, once a healthy node can take its replacement. */
-function planUnstarted({ view, service, slot }: MoveInput, now: DecideTime): MovePlan {
+function planUnstarted({ view, service, slot }: SlotInput, now: DecideTime): MovePlan {
   const task = slot.tasks.findLast(isLive);
   if (task === undefined || courseOf(view, task).cause !== 'impaired') return {};
   if (isStopped(service.current.spec)) return {};
@@ -73,7 +68,7 @@ export function isUnconfirmed(task: TaskRow): boolean {
 }
 
 function canTakeOver(
-  { view, freshness }: MoveInput,
+  { view, freshness }: SlotInput,
   { task, old }: { readonly task: TaskRow; readonly old: TaskRow },
   now: DecideTime,
 ): boolean {
@@ -84,7 +79,7 @@ function canTakeOver(
 }
 
 /** Begins the move off a drained node. */
-function drainStep(input: MoveInput, old: TaskRow, now: DecideTime): MoveStep | undefined {
+function drainStep(input: SlotInput, old: TaskRow, now: DecideTime): MoveStep | undefined {
   if (msKeptForDrain(input.view, old, now) === 0) return undefined;
   const begun = isDrainMove(old) ? old.move : undefined;
   const create = lacksReplacement(input, old, begun);
@@ -97,7 +92,7 @@ function drainStep(input: MoveInput, old: TaskRow, now: DecideTime): MoveStep | 
  * Handles a move whose old task may stay where it is. It is cancelled when the node is no longer
  * drained, or when the replacement of a rebalance fails or takes too long.
  */
-function planOptional(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan {
+function planOptional(input: SlotInput, old: TaskRow, now: DecideTime): MovePlan {
   const others = input.slot.tasks.filter((task) => task !== old && isWanted(task));
   const [replacement] = others;
   if (old.move?.byRebalance === true && replacement !== undefined) {
@@ -113,7 +108,7 @@ function planOptional(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan
 }
 
 /** Lets the scheduler choose the node if the chosen one refuses a replacement that the slot needs. */
-function planUnconfirmed({ view, slot }: MoveInput, now: DecideTime): MovePlan {
+function planUnconfirmed({ view, slot }: SlotInput, now: DecideTime): MovePlan {
   let wakeAtMs: number | undefined;
   for (const task of slot.tasks.filter(isUnconfirmed)) {
     if (nodeLoss(view, task) !== undefined) continue;

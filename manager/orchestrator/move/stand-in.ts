@@ -9,13 +9,14 @@ import { isStopped } from '../../store/replicas.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { replacesLost, shouldRestart } from '../restart/policy.ts';
 import { remainingMs } from '../slot/decision-time.ts';
+import type { SlotInput } from '../slot/freshness.ts';
 import { awaitsStopFirstUpdate } from './drain-order.ts';
-import { isOfMove, lacksReplacement, type MoveInput, type MovePlan } from './move-step.ts';
+import { isOfMove, lacksReplacement, type MovePlan } from './move-step.ts';
 import { deadlines } from '../../deadlines.ts';
 import { isLive } from '../../store/task-state.ts';
 
 /** Marks the task, and starts a stand-in if that is safe and the restart policy would replace the task. */
-export function planStandIn(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan {
+export function planStandIn(input: SlotInput, old: TaskRow, now: DecideTime): MovePlan {
   const { view, service, slot } = input;
   const begun = old.move?.standIn === true ? old.move : undefined;
   if (isStopped(service.current.spec)) return {};
@@ -42,7 +43,7 @@ export function planStandIn(input: MoveInput, old: TaskRow, now: DecideTime): Mo
  * Chooses between a task whose node has recovered and its stand-in. The original stays, unless only the stand-in works.
  * Needless stand-ins leave no history, because a slot's next task goes to the node of its last one for the sake of its data.
  */
-export function planReturn(input: MoveInput, old: TaskRow, now: DecideTime): MovePlan {
+export function planReturn(input: SlotInput, old: TaskRow, now: DecideTime): MovePlan {
   const { view, slot } = input;
   const loss = nodeLoss(view, old);
   if (loss !== undefined && loss !== 'drained') return {};

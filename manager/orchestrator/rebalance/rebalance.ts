@@ -2,12 +2,11 @@ import { asId } from '../../../common/pure/ids.ts';
 import {
   Facet,
   newTaskMove,
-  NodeState,
   Table,
   TaskState,
   type PlannedMove,
 } from '../../../proto/gen/objects.ts';
-import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { isReadyAndActive, healthOf } from '../../lifecycle/node-health.ts';
 import {
   noDecision,
   placeholderId,
@@ -32,7 +31,6 @@ import { isRebalancing, whyUnsettled } from './movable.ts';
 import { nextMove, type RebalanceInput, type RebalanceStep } from './next-move.ts';
 import { putPlan, putRebalance, readRebalance } from './rebalance-ops.ts';
 import { whyNeverMoved } from '../../lifecycle/overlap.ts';
-import { healthOf } from '../../lifecycle/node-health.ts';
 
 /** How long a node must be unchanged before an automatic rebalance moves tasks to it. */
 const steadyMs = 30_000;
@@ -124,11 +122,7 @@ function mayHaveWork(service: ServiceRow | undefined): boolean {
 }
 
 function isAvailable(node: NodeRow | undefined): boolean {
-  return (
-    node?.status.state === NodeState.nodeReady &&
-    node.spec.availability === NodeAvailability.active &&
-    healthOf(node) === 'healthy'
-  );
+  return isReadyAndActive(node) && healthOf(node) === 'healthy';
 }
 
 function draftOf(

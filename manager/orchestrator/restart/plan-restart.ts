@@ -4,12 +4,12 @@ import { isRebooting } from '../../specs/nodes/reboot.ts';
 import { isFormerNode } from '../../store/cluster-restore.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { isJobSpec } from '../../store/job.ts';
-import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
+import type { SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { msKeptForDrain } from '../move/drain-order.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
-import type { Freshness } from '../slot/freshness.ts';
+import type { SlotInput } from '../slot/freshness.ts';
 import { keptRevision } from '../slot/kept-revision.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { backoffDelayMs } from './backoff.ts';
@@ -53,12 +53,7 @@ export type RestartStep =
   | { readonly kind: 'start'; readonly task: TaskRow };
 
 /** One slot and the context that `planRestart` needs for it. */
-export interface RestartInput {
-  readonly view: StoreView;
-  readonly service: ServiceRow;
-  readonly slot: Slot;
-  /** Detects tasks that do not match the service's current spec. */
-  readonly freshness: Freshness;
+export interface RestartInput extends SlotInput {
   /** True while a rolling update or rollback of the service is in progress. */
   readonly isUpdating: boolean;
 }

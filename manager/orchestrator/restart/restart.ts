@@ -41,10 +41,9 @@ import { isStopped } from '../../store/replicas.ts';
 import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import { tieOf } from '../../lifecycle/tie.ts';
 import {
-  tasksRegroupedBy,
+  tasksRegroupedOrFreedBy,
   tasksAffectedBy,
   readVolumesOf,
-  tasksFreedBy,
 } from '../../lifecycle/affected.ts';
 
 /**
@@ -56,11 +55,7 @@ export class RestartDecider implements Decider {
   readonly derivedIndex = undefined;
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
-    const own = this.#ownKeys(event, view);
-    return [
-      ...own,
-      ...slotKeysOf([...tasksRegroupedBy(view, event), ...tasksFreedBy(view, event)]),
-    ];
+    return [...this.#ownKeys(event, view), ...slotKeysOf(tasksRegroupedOrFreedBy(view, event))];
   }
 
   #ownKeys(event: StoreEvent, view: StoreView): readonly string[] {

@@ -13,6 +13,7 @@ import { isSameVersion } from '../../specs/tasks/same-container.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isDescribed } from '../../store/node-status.ts';
+import type { Slot } from './slot.ts';
 
 /** How an older spec revision differs from the service's current spec. */
 interface Difference {
@@ -86,4 +87,13 @@ function compare(before: ServiceSpec, after: ServiceSpec): Difference {
 
 function placementBytes(task: TaskSpec): Uint8Array {
   return encodePlacement(task.placement ?? newPlacement());
+}
+
+/** One slot, and what every plan for it needs. */
+export interface SlotInput {
+  readonly view: StoreView;
+  readonly service: ServiceRow;
+  readonly slot: Slot;
+  /** Detects tasks that do not match the service's current spec. */
+  readonly freshness: Freshness;
 }

@@ -1,6 +1,7 @@
+import { isReadyAndActive, isStalled } from '../../lifecycle/node-health.ts';
 import { isDeployed } from '../../stacks/rules/deployed.ts';
 import { asId, type ServiceId } from '../../../common/pure/ids.ts';
-import { NodeState, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
+import { Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { DerivedIndex } from '../../store/decider.ts';
 import type { StoreEvent } from '../../store/events.ts';
@@ -12,7 +13,6 @@ import { GlobalServices } from '../slot/global-services.ts';
 import { slotIdOf, slotIn, slotName, slotsOf, type Slot, type SlotId } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { progressOf, type SlotProgress } from './slot-progress.ts';
-import { isStalled } from '../../lifecycle/node-health.ts';
 
 /**
  * Cached progress of one service, valid for the spec revision `current` and the update that began
@@ -138,11 +138,7 @@ class Looker {
  * the node is ready and active.
  */
 function isOpen(view: StoreView, { nodeId }: Slot): boolean {
-  if (nodeId === '') return true;
-  const node = view.node(nodeId);
-  return (
-    node?.status.state === NodeState.nodeReady && node.spec.availability === NodeAvailability.active
-  );
+  return nodeId === '' || isReadyAndActive(view.node(nodeId));
 }
 
 /**

@@ -112,22 +112,21 @@ function valuesOf(key: string, asWritten: string, node: NodeRow): readonly strin
       return [architecture, normaliseArchitecture(architecture)];
     }
     default:
-      return labelOf(key, asWritten, node);
+      return /^(?:node|engine)\.labels\../s.test(key) ? [labelValue(node, asWritten)] : undefined;
   }
 }
 
-/**
- * Looks up a node or engine label, case-sensitively. A missing label counts as the empty string.
- */
-function labelOf(key: string, asWritten: string, node: NodeRow): readonly string[] | undefined {
-  if (key.startsWith(nodeLabelPrefix) && key.length > nodeLabelPrefix.length) {
-    return [node.spec.labels.get(asWritten.slice(nodeLabelPrefix.length)) ?? ''];
+/** Looks up a node or engine label, case-sensitively. A missing label counts as the empty string. */
+export function labelValue(node: NodeRow, path: string): string {
+  const lower = path.toLowerCase();
+  if (lower.startsWith(nodeLabelPrefix)) {
+    return node.spec.labels.get(path.slice(nodeLabelPrefix.length)) ?? '';
   }
-  if (key.startsWith(engineLabelPrefix) && key.length > engineLabelPrefix.length) {
+  if (lower.startsWith(engineLabelPrefix)) {
     const labels = node.status.description?.engineLabels;
-    return [labels?.get(asWritten.slice(engineLabelPrefix.length)) ?? ''];
+    return labels?.get(path.slice(engineLabelPrefix.length)) ?? '';
   }
-  return undefined;
+  return '';
 }
 
 /**

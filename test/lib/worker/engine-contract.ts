@@ -220,19 +220,6 @@ function endsContainers(world: () => ContractWorld): void {
     await run(engine.stopContainer(name, 1, signal));
     const { State: state } = await run(engine.inspectContainer(name, signal));
     expect(state).toMatchObject({ Status: 'exited', ExitCode: 137 });
-    const failure = await refusal(world(), engine.killContainer(name, 'SIGKILL', signal));
-    expect(failure.code).toBe('conflict');
-    expect(failure.message).toMatch(/[Cc]annot kill container: .* is not running/);
-  });
-
-  it('kills a container', async () => {
-    const { engine, run } = world();
-    const name = uniqueName();
-    await create(world(), name, {});
-    await run(engine.startContainer(name, signal));
-    await run(engine.killContainer(name, 'SIGKILL', signal));
-    const details = await until(world(), name, (seen) => seen.State.Status === 'exited');
-    expect(details.State.ExitCode).toBe(137);
   });
 
   it('removes a running container only with force', async () => {

@@ -16,7 +16,6 @@ import type {
   ImageDetails,
   ManagedPlugin,
   NetworkCreateBody,
-  NetworkCreated,
   NetworkDetails,
   PullProgress,
   RemoveContainerOptions,
@@ -108,12 +107,6 @@ export class ProcessEngine implements EngineApi {
     );
   }
 
-  killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void> {
-    return this.#change('kill', container, () =>
-      this.#engine.killContainer(container, signalName, signal),
-    );
-  }
-
   renameContainer(container: string, name: string, signal: AbortSignal): Promise<void> {
     return this.#change('rename', container, () =>
       this.#engine.renameContainer(container, name, signal),
@@ -150,7 +143,7 @@ export class ProcessEngine implements EngineApi {
     return this.#each(this.#engine.pullImage(reference, registryAuth, signal));
   }
 
-  createNetwork(body: NetworkCreateBody, signal: AbortSignal): Promise<NetworkCreated> {
+  createNetwork(body: NetworkCreateBody, signal: AbortSignal): Promise<void> {
     return this.#life.hold(this.#engine.createNetwork(body, signal));
   }
 

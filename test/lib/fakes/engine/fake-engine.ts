@@ -18,7 +18,6 @@ import type {
   ImageDetails,
   ManagedPlugin,
   NetworkCreateBody,
-  NetworkCreated,
   NetworkDetails,
   PullProgress,
   RemoveContainerOptions,
@@ -483,7 +482,12 @@ export class FakeEngine implements EngineApi {
     };
   }
 
-  async createNetwork(body: NetworkCreateBody, signal: AbortSignal): Promise<NetworkCreated> {
+  async createNetwork(body: NetworkCreateBody, signal: AbortSignal): Promise<void> {
+    await this.newNetwork(body, signal);
+  }
+
+  /** Like `createNetwork`, with the engine's response. */
+  async newNetwork(body: NetworkCreateBody, signal: AbortSignal): Promise<{ Id: string }> {
     return await this.#work('createNetwork', signal, () => {
       const network = this.#networks.create(this.#newId(), body);
       this.#events.publish('network', 'create', network.id, { name: network.name });

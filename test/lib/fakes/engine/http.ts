@@ -128,7 +128,7 @@ const routes: readonly Route[] = [
   { method: 'POST', path: /^\/images\/create$/, handle: pull },
   get(/^\/networks$/, ({ engine, query, signal }) => engine.listNetworks(filtersOf(query), signal)),
   post(/^\/networks\/create$/, 201, ({ engine, body, signal }) =>
-    engine.createNetwork(body as NetworkCreateBody, signal),
+    engine.newNetwork(body as NetworkCreateBody, signal),
   ),
   get(/^\/networks\/([^/]+)$/, ({ engine, parts, signal }) =>
     engine.inspectNetwork(part(parts), signal),

@@ -1,5 +1,4 @@
-import dnsPacket from 'dns-packet';
-import { unlessThrown } from '../../../../common/pure/errors.ts';
+import dnsPacket, { type DecodedPacket } from 'dns-packet';
 
 /** Size of one DNS query, and of one UDP response from the cluster's records. */
 export const maxDnsMessageBytes = 1_232;
@@ -29,7 +28,7 @@ export function parseQuery(message: Buffer): Query | undefined {
   if (!hasQueryHeader(message)) return undefined;
   const questionEnd = findQuestionEnd(message);
   if (questionEnd === undefined) return undefined;
-  const packet = unlessThrown(() => dnsPacket.decode(message));
+  const packet = decode(message);
   const question = packet?.questions?.[0];
   if (question === undefined) return undefined;
   const opt = packet?.additionals?.find((record) => record.type === 'OPT');
@@ -72,4 +71,12 @@ function findQuestionEnd(message: Buffer): number | undefined {
   // Five bytes follow: the root label, the type and the class.
   const end = offset + 5;
   return end <= message.length ? end : undefined;
+}
+
+function decode(message: Buffer): DecodedPacket | undefined {
+  try {
+    return dnsPacket.decode(message);
+  } catch {
+    return undefined;
+  }
 }
