@@ -2,8 +2,7 @@ import type { ByteStream, StreamOpener, StreamTarget } from '../common/ports/str
 import { removeKeepingGuards } from './controlapi/services/guards.ts';
 import type { Calendar } from '../common/pure/time/calendar.ts';
 import { attempt, ShoalError } from '../common/pure/errors.ts';
-import { asId } from '../common/pure/ids.ts';
-import type { ServiceId, SetId } from '../common/pure/ids.ts';
+import { asId, type ServiceId } from '../common/pure/ids.ts';
 import type {
   ClusterApi,
   ClusterRotations,
@@ -43,12 +42,11 @@ import type { CallBroker } from './agents/calls/call-broker.ts';
 import type { RouteCertificates } from './https/route-certificates.ts';
 import type { LogBroker } from './logs/broker/log-broker.ts';
 import { keptQuery, logRequest, withKept } from './logs/log-target.ts';
-import type { ProposerPort } from './proposer/port.ts';
 import { clusterNowMs } from './store/cluster-time.ts';
 import type { StoreView } from './store/view.ts';
 import type { LocationGuard } from './backups/repository/location-guard.ts';
 import { awaitDemotion, type StoreChanges } from './controlapi/nodes/await-demotion.ts';
-import { prepareRoot, withCaUpdate, type CaParts } from './controlapi/cluster/ca-update.ts';
+import { prepareRoot, withCaUpdate } from './controlapi/cluster/ca-update.ts';
 import { NotifierControl } from './reports/api/notifier-control.ts';
 import { ProblemControl, type DaemonFacts } from './reports/api/problem-control.ts';
 import { EncryptionControl } from './controlapi/cluster/encryption-control.ts';
@@ -111,7 +109,7 @@ import { ImageControl } from './images/pushed/image-control.ts';
 import { LoginControl } from './images/registry-logins.ts';
 import { TreeControl } from './stacks/files/tree-control.ts';
 import type { TreeKeeper } from './stacks/files/tree-keeper.ts';
-import { unreportedLosses, withEmptyStarts } from './volumes/api/empty-start.ts';
+import { unreportedLosses, withEmptyStarts, type Losses } from './volumes/api/empty-start.ts';
 import { ClusterRestoreControl } from './backups/cluster-restore/cluster-restore-control.ts';
 import { viewFor } from './access/scope/scoped-view.ts';
 import { submitInScope } from './access/stack-tokens/service-request.ts';
@@ -123,26 +121,26 @@ import { keepMachineChange } from './controlapi/nodes/keep-machine.ts';
 import { VariableControl } from './stacks/variables/variable-control.ts';
 import { logGaps } from './logs/log-gaps.ts';
 import { checkVersionStep } from './volumes/api/version-step.ts';
-import { surveyKeptLogs, type KeptQuery, type KeptSurvey } from './logs/kept-logs.ts';
+import { surveyKeptLogs } from './logs/kept-logs.ts';
+import { nodesOf, type ControlParts } from './controlapi/control-parts.ts';
 
 export interface ControlApiParts
-  extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {
-  /** This manager's node. */
-  readonly nodeId?: string;
-  readonly proposer: ProposerPort;
+  extends
+    Omit<ControlParts, 'channelTo' | 'openStream'>,
+    ManagersSeen,
+    DaemonFacts,
+    TrafficParts,
+    Pick<StackParts, 'pendingView'> {
   readonly logs: Pick<LogBroker, 'read'>;
   /** Sends RPCs from this manager to nodes. If absent, `channelTo` throws. */
   readonly calls?: Pick<CallBroker, 'channelTo'>;
   /** Opens byte streams to nodes. If absent, `openStream` throws. */
   readonly streams?: StreamOpener;
   readonly locationGuard?: LocationGuard;
-  readonly ca: CaParts;
   readonly calendar: Calendar;
   /** Absent if this manager has no key file. */
   readonly unlockKey?: Pick<UnlockKeySync, 'sync'> | undefined;
   readonly takeBackup: (signal: AbortSignal) => Promise<Uint8Array>;
-  /** Returns the id of the leader as this manager knows it, or an empty string if there is none. */
-  readonly leaderNodeId: () => string;
   /**
    * Store change notifications. If absent, node removal and promotion do not wait for a pending
    * demotion.
@@ -151,12 +149,8 @@ export interface ControlApiParts
   readonly certificates?: RouteCertificates | undefined;
   readonly treeKeeper?: TreeKeeper | undefined;
   readonly timeline: () => readonly TimelineLine[];
-  readonly wallMs: () => number;
   readonly hostWallMs?: () => number;
-  readonly newSetId: () => SetId;
   readonly newServiceId: () => ServiceId;
-  /** Returns an error while the cluster accepts only removals. */
-  readonly refusal?: () => ShoalError | undefined;
 }
 
 /**
@@ -190,42 +184,46 @@ export class ControlApi implements ClusterApi {
   readonly volumeBackups: BackupControl;
   readonly volumeArchives: ArchiveControl;
   readonly backupChecks: CheckControl;
-  readonly #parts: ControlApiParts;
+  readonly #parts: ControlApiParts & ControlParts;
   /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
 
-  constructor(parts: ControlApiParts) {
+  constructor(given: ControlApiParts) {
+    const parts: ControlApiParts & ControlParts = {
+      ...given,
+      channelTo: (nodeId) => this.channelTo(nodeId),
+      openStream: (target, signal) => this.openStream(target, signal),
+    };
     this.#parts = parts;
-    // Secret and config ids have the same format as service ids.
     this.files = {
-      secret: new SecretControl('secret', parts, parts.newServiceId),
-      config: new SecretControl('config', parts, parts.newServiceId),
+      secret: new SecretControl('secret', parts),
+      config: new SecretControl('config', parts),
     };
     this.containers = new TaskContainers(parts);
     this.moves = new MoveControl(parts);
     this.removals = new RemovalControl(parts, this);
     this.problems = new ProblemControl(parts);
     this.encryption = new EncryptionControl(parts);
-    this.addresses = new AddressControl(parts, (nodeId) => this.channelTo(nodeId));
+    this.addresses = new AddressControl(parts);
     this.risks = new RiskControl(parts);
-    this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
+    this.routes = new RouteControl(parts);
     this.history = new HistoryControl(parts, this);
-    this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
-    this.volumes = new VolumeControl({ ...parts, channelTo: (nodeId) => this.channelTo(nodeId) });
-    this.standbys = new StandbyControl({ ...parts, channelTo: (id) => this.channelTo(id) });
-    this.volumeMoves = new VolumeMoveControl(parts, parts.newServiceId, parts.wallMs);
+    this.usage = new UsageControl(parts, parts.channelTo);
+    this.volumes = new VolumeControl(parts);
+    this.standbys = new StandbyControl(parts);
+    this.volumeMoves = new VolumeMoveControl(parts);
     this.clusterRestore = new ClusterRestoreControl(parts);
-    this.volumeBackups = new BackupControl(parts, this);
-    this.volumeArchives = new ArchiveControl(parts, this);
-    this.backupChecks = new CheckControl(parts, this);
+    this.volumeBackups = new BackupControl(parts);
+    this.volumeArchives = new ArchiveControl(parts);
+    this.backupChecks = new CheckControl(parts);
     this.stacks = new StackControl(parts, this);
-    this.updates = new UpdateControl(parts, this);
+    this.updates = new UpdateControl(parts);
     this.trees = new TreeControl(parts);
-    this.tokens = new TokenControl(parts, parts.newServiceId);
-    this.logins = new LoginControl(parts, parts.newServiceId);
+    this.tokens = new TokenControl(parts);
+    this.logins = new LoginControl(parts);
     this.variables = new VariableControl(parts);
     this.notifiers = new NotifierControl(parts);
-    this.images = new ImageControl(parts, this);
+    this.images = new ImageControl(parts);
   }
 
   getCluster(context: RequestContext): Promise<ClusterView> {
@@ -338,11 +336,8 @@ export class ControlApi implements ClusterApi {
     const { scope, signal } = context;
     const submit = (): Promise<readonly string[]> => this.#submitService(context, request, answers);
     if (scope === undefined) return await submit();
-    const { proposer, ca } = this.#parts;
-    await proposer.barrier(signal);
-    const channelTo: ClusterApi['channelTo'] = (id) => this.channelTo(id);
-    const nodes = { view: proposer.view, clock: ca.clock, signal, channelTo };
-    return await submitInScope(nodes, scope, request, submit);
+    await this.#parts.proposer.barrier(signal);
+    return await submitInScope(nodesOf(this.#parts, context), scope, request, submit);
   }
 
   async #submitService(
@@ -353,22 +348,19 @@ export class ControlApi implements ClusterApi {
     const { calendar, certificates } = this.#parts;
     const { role, scope } = context;
     const parts = { calendar, role, scope, secrets: certificates?.secrets };
-    const seen = this.#parts.proposer.view;
-    const channelTo: ClusterApi['channelTo'] = (id) => this.channelTo(id);
-    if (request.kind === 'update' || request.kind === 'rollback') {
-      const nodes = { ...context, clock: this.#parts.ca.clock, channelTo, view: seen };
+    const nodes = nodesOf(this.#parts, context);
+    const seen = nodes.view;
+    if (request.kind === 'update' || request.kind === 'rollback')
       await checkVersionStep(nodes, request, parts, answers);
-    }
     const hasMounts = 'spec' in request && (request.spec.task?.container?.mounts.length ?? 0) > 0;
     const tried = hasMounts && attempt(() => admitService(seen, request, parts));
-    if (tried && 'spec' in tried)
-      await checkDataFits({ ...context, channelTo, view: seen }, newSizes(seen, tried.spec));
-    const losses =
-      tried && 'spec' in tried
-        ? await unreportedLosses({ channelTo }, seen, [tried.spec], context.signal)
-        : undefined;
-    if (tried && 'spec' in tried && request.kind === 'update')
-      await checkNoUnreportedFork({ channelTo }, seen, tried.spec, context.signal);
+    let losses: Losses | undefined;
+    if (tried && 'spec' in tried) {
+      await checkDataFits(nodes, newSizes(seen, tried.spec));
+      losses = await unreportedLosses(nodes, seen, [tried.spec], context.signal);
+      if (request.kind === 'update')
+        await checkNoUnreportedFork(nodes, seen, tried.spec, context.signal);
+    }
     return await submitChange(this.#parts, context, (view) =>
       withEmptyStarts(view, admitService(view, request, parts), losses),
     );
@@ -496,7 +488,7 @@ export class ControlApi implements ClusterApi {
   }
 
   removeNetwork(context: RequestContext, ref: string): Promise<void> {
-    return removeNetwork({ ...this.#parts, channelTo: (id) => this.channelTo(id) }, context, ref);
+    return removeNetwork(this.#parts, context, ref);
   }
 
   channelTo(nodeId: string): RpcChannel {
@@ -520,7 +512,9 @@ export class ControlApi implements ClusterApi {
     const request = await this.#read(context, (view) => logRequest(view, selector, options));
     const query = keptQuery(viewFor(proposer.view, context), selector, request.target);
     const isSurveyed = options.readsKept === true && selector.kind !== 'task';
-    const kept = isSurveyed ? await this.#keptLogs(context, query) : undefined;
+    const kept = isSurveyed
+      ? await surveyKeptLogs(nodesOf(this.#parts, context), query)
+      : undefined;
     const read = (how: LogOptions): AsyncIterable<readonly LogMessage[]> =>
       logs.read(request.target, how, context.signal);
     if (options.namesGaps === true)
@@ -530,14 +524,10 @@ export class ControlApi implements ClusterApi {
 
   async keptLogNames(context: RequestContext, stack: string): Promise<KeptLogNames> {
     await this.#parts.proposer.barrier(context.signal);
-    const { logs, silent } = await this.#keptLogs(context, { stack, serviceIds: [], names: [] });
+    const query = { stack, serviceIds: [], names: [] };
+    const { logs, silent } = await surveyKeptLogs(nodesOf(this.#parts, context), query);
     const tasks = logs.filter(({ taskId }) => taskId !== '');
     return { names: [...new Set(tasks.map(({ serviceName }) => serviceName))], silent };
-  }
-
-  #keptLogs({ signal }: RequestContext, query: KeptQuery): Promise<KeptSurvey> {
-    const channelTo = (nodeId: string): RpcChannel => this.channelTo(nodeId);
-    return surveyKeptLogs({ view: this.#parts.proposer.view, channelTo, signal }, query);
   }
 
   async #read<Result>(context: RequestContext, read: (view: StoreView) => Result): Promise<Result> {

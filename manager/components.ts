@@ -1,8 +1,7 @@
 import { noMetrics } from '../common/ports/metrics.ts';
 import type { RpcHandler } from '../common/ports/rpc.ts';
 import type { ConnectionServer } from '../common/ports/streams.ts';
-import { asId, newId } from '../common/pure/ids.ts';
-import type { SetId } from '../common/pure/ids.ts';
+import { asId, newId, type SetId } from '../common/pure/ids.ts';
 import type { Random } from '../common/pure/random.ts';
 import { NodeRole } from '../proto/gen/specs.ts';
 import { nodeCallsHandlers } from '../proto/rpc/calls.ts';
@@ -25,13 +24,12 @@ import { ImageFetcher } from './images/placement/image-fetcher.ts';
 import { ReleaseDecider } from './stacks/release/release-decider.ts';
 import { CallerWatch } from './agents/usage/caller-watch.ts';
 import { CpuWatch } from './agents/usage/cpu-watch.ts';
-import type { ServicePollParts } from './agents/usage/service-poll.ts';
 import { standardDeciders } from './deciders.ts';
 import { Dispatcher } from './agents/dispatcher/dispatcher.ts';
 import { TrafficExchange } from './agents/dispatcher/traffic-exchange.ts';
 import { RouteCertificates } from './https/route-certificates.ts';
-import type { Jobs, Subscribe } from './leader/jobs.ts';
-import { LogBroker } from './logs/broker/log-broker.ts';
+import type { Jobs } from './leader/jobs.ts';
+import { LogBroker, type LogBrokerParts } from './logs/broker/log-broker.ts';
 import { ControlLoop } from './loop/control-loop.ts';
 import { loopMetrics } from './loop/metrics.ts';
 import { ConsistencyCheck } from './membership/consistency-check.ts';
@@ -54,13 +52,11 @@ import { newestLevel } from './store/levels.ts';
 import { PendingView } from './store/pending-view.ts';
 import { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
-import { ClusterVolumes } from './volumes/cluster-volumes.ts';
 import { TreeKeeper } from './stacks/files/tree-keeper.ts';
 import { treeStream } from '../common/pure/stacks/tree-mounts.ts';
 import { seedsHandlers } from '../proto/rpc/trees.ts';
 import { volumeHandlers } from './rpc/volume-handlers.ts';
 import { LocationGuard } from './backups/repository/location-guard.ts';
-import type { LeaderWriterParts } from './leader/leader-writer.ts';
 import { OneOffDecider } from './stacks/one-offs/one-off-decider.ts';
 import { PreviewExpiry } from './stacks/previews/expiry-job.ts';
 import { standbysHandlers } from '../proto/rpc/standby.ts';
@@ -73,18 +69,15 @@ import { probeCalls } from './stacks/release/probe-calls.ts';
 import { CheckpointKeeper } from './stacks/checkpoints/checkpoint-keeper.ts';
 import { ImagePinner } from './images/pins/pin-job.ts';
 import { SpareKeeper } from './images/placement/spare-job.ts';
-import type { NodeChannels } from './stacks/release-activities.ts';
+import type { LeaderJobParts } from './leader/leader-writer.ts';
+import type { NodeChannels } from './leader/node-step.ts';
+import { leadVolumes } from './volumes/cluster-volumes.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
   readonly leadership: () => Leadership | undefined;
   /** Runs a background job until the manager stops. */
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
-}
-
-/** What the background jobs have in common. */
-interface JobParts extends ManagerParts, LeaderWriterParts {
-  readonly subscribe: Subscribe;
 }
 
 /** Creates the components of a manager and connects them. `Manager` starts and stops them. */
@@ -112,7 +105,6 @@ export class Components {
   readonly #consistencyCheck: ConsistencyCheck;
   readonly #certificates: RouteCertificates | undefined;
   readonly #locationGuard: LocationGuard;
-  readonly #volumes: ClusterVolumes;
   readonly trees: TreeKeeper | undefined;
   readonly unlockKey: UnlockKeySync | undefined;
 
@@ -137,49 +129,57 @@ export class Components {
       },
     });
     this.dispatcher = this.#newDispatcher();
-    this.#traffic = this.#newTrafficExchange();
+    this.#traffic = new TrafficExchange(this.#sessionParts());
     this.logs = this.#newLogBroker();
     this.membership = this.#newMembership();
     const calls = this.#newCallBroker();
     this.#calls = calls;
-    this.#images = new ImageFetcher({ ...this.#jobParts(), view: () => this.view });
-    this.cpu = new CpuWatch({ ...this.#pollParts(calls), traffic: this.#traffic.figures });
-    this.callers = new CallerWatch(this.#pollParts(calls));
+    const pollParts = {
+      ...this.#jobParts(),
+      subscribe: this.subscribe.bind(this),
+      view: () => this.view,
+    };
+    this.#images = new ImageFetcher(pollParts);
+    this.cpu = new CpuWatch({ ...pollParts, traffic: this.#traffic.figures });
+    this.callers = new CallerWatch(pollParts);
     this.trees = this.#newTreeKeeper();
     const handlers = new Map(this.trees && [[treeStream, this.trees]]);
     const streams = new StreamBroker({ ...parts, view: () => this.view, calls, handlers });
     this.streams = streams.serve.bind(streams);
-    this.#certificates = this.#newRouteCertificates(calls);
+    this.#certificates = this.#newRouteCertificates();
     this.#locationGuard = new LocationGuard({ ...this.#jobParts(), streams });
-    this.#volumes = this.#newVolumes(calls, this.#locationGuard);
+    this.unlockKey = this.#newUnlockKeySync();
+    this.api = this.#newApi();
     this.handlers = [
       ...(this.#certificates?.handlers ?? []),
       ...nodeCallsHandlers(calls),
-      ...this.#fileHandlers(),
+      ...imageDirectoryHandlers(this.api.images),
+      ...seedsHandlers(this.api.trees),
       ...dispatcherHandlers(this.dispatcher),
       ...trafficHandlers(this.#traffic),
       ...logBrokerHandlers(this.logs),
       ...this.#attachmentHandlers(),
-      ...this.#volumeHandlers(),
+      ...volumeHandlers(this),
+      ...standbysHandlers(new PairServer(this.#jobParts())),
       ...this.#clusterHandlers(),
     ];
-    this.unlockKey = this.#newUnlockKeySync();
-    this.api = this.#newApi();
   }
 
   #newApi(): ControlApi {
     const parts = this.#parts;
     const clock = this.#clock;
-    const calls = this.#calls;
     return new ControlApi({
       ...parts,
       unlockKey: this.unlockKey,
       certificates: this.#certificates,
       treeKeeper: this.trees,
-      ...this.#observedParts(),
+      traffic: { figures: this.#traffic.figures, clock },
+      failingRoutes: () => this.#traffic.failingRoutes(),
+      refusedClients: () => this.#traffic.refusedClients(),
+      isMachinePresent: (nodeId, id) => this.dispatcher.machines.isPresent(nodeId, id),
       proposer: this.proposer,
       logs: this.logs,
-      calls,
+      calls: this.#calls,
       streams: this.#locationGuard,
       locationGuard: this.#locationGuard,
       ca: { signer: parts.signer, entropy: parts.entropy, clock },
@@ -226,26 +226,6 @@ export class Components {
     return this.store.view;
   }
 
-  /** Where nodes look up pushed images and seeds. */
-  #fileHandlers(): readonly RpcHandler[] {
-    return [
-      ...imageDirectoryHandlers({
-        findImage: (request, call) => this.api.images.findImage(request, call),
-        findTag: (request, call) => this.api.images.findTag(request, call),
-        selectUnused: (request, call) => this.api.images.selectUnused(request, call),
-        reportImage: (request, call) => this.api.images.reportImage(request, call),
-      }),
-      ...seedsHandlers({
-        findSeed: (request, call) => this.api.trees.findSeed(request, call),
-        endSeed: (request, call) => this.api.trees.endSeed(request, call),
-      }),
-    ];
-  }
-
-  #volumeHandlers(): readonly RpcHandler[] {
-    return [...volumeHandlers(this), ...standbysHandlers(new PairServer(this.#jobParts()))];
-  }
-
   #clusterHandlers(): readonly RpcHandler[] {
     return clusterHandlers({
       proposer: this.proposer,
@@ -272,16 +252,14 @@ export class Components {
     const readIds = this.#parts.random.fork('log reads');
     const { remoteSessions } = this.dispatcher;
     return new LogBroker({
-      view: () => this.view,
-      subscribe: (handler, replaced) => this.subscribe(handler, replaced),
+      ...this.#sessionParts(),
+      subscribe: this.subscribe.bind(this),
       managers: {
         managerOf: (nodeId) => remoteSessions.managerOf(nodeId),
         watch: (handler) => remoteSessions.watch(handler),
         channelTo: (managerId) => this.others.channelTo(managerId),
       },
-      clock: this.#parts.clock,
       newReadId: () => newId(readIds),
-      sessionSignal: (sessionId, call) => this.dispatcher.sessionSignal(sessionId, call),
     });
   }
 
@@ -309,67 +287,31 @@ export class Components {
     });
   }
 
-  #newTrafficExchange(): TrafficExchange {
-    return new TrafficExchange({
+  /** What the components that serve the sessions of agents have in common. */
+  #sessionParts(): Pick<LogBrokerParts, 'view' | 'clock' | 'sessionSignal'> {
+    return {
       view: () => this.view,
       clock: this.#parts.clock,
       sessionSignal: (sessionId, call) => this.dispatcher.sessionSignal(sessionId, call),
-    });
+    };
   }
 
   #newCallBroker(): CallBroker {
     return new CallBroker({
       ...this.#parts,
-      view: () => this.view,
+      ...this.#sessionParts(),
       managerOf: (id) => this.others.channelTo(this.dispatcher.remoteSessions.managerOf(id) ?? ''),
-      sessionSignal: (sessionId, call) => this.dispatcher.sessionSignal(sessionId, call),
     });
-  }
-
-  #observedParts(): Pick<
-    ConstructorParameters<typeof ControlApi>[0],
-    'traffic' | 'failingRoutes' | 'refusedClients' | 'isMachinePresent'
-  > {
-    return {
-      traffic: { figures: this.#traffic.figures, clock: this.#parts.clock },
-      failingRoutes: () => this.#traffic.failingRoutes(),
-      refusedClients: () => this.#traffic.refusedClients(),
-      isMachinePresent: (nodeId, id) => this.dispatcher.machines.isPresent(nodeId, id),
-    };
-  }
-
-  #pollParts(calls: CallBroker): ServicePollParts {
-    return {
-      view: () => this.view,
-      subscribe: (handler) => this.subscribe(handler),
-      channelTo: (nodeId) => calls.channelTo(nodeId),
-      clock: this.#parts.clock,
-    };
   }
 
   get lego(): RouteCertificates['lego'] | undefined {
     return this.#certificates?.lego;
   }
 
-  #newRouteCertificates(calls: CallBroker): RouteCertificates | undefined {
+  #newRouteCertificates(): RouteCertificates | undefined {
     const { https: platform } = this.#parts;
     if (platform === undefined) return undefined;
-    return new RouteCertificates({
-      ...this.#jobParts(),
-      platform,
-      sessionSignal: (sessionId, call) => this.dispatcher.sessionSignal(sessionId, call),
-      channelTo: (nodeId) => calls.channelTo(nodeId),
-    });
-  }
-
-  #newVolumes(calls: CallBroker, streams: LocationGuard): ClusterVolumes {
-    return new ClusterVolumes({
-      ...this.#jobParts(),
-      channelTo: (nodeId) => calls.channelTo(nodeId),
-      streams,
-      takeBackup: (signal) => this.#takeBackup(signal),
-      trees: this.trees,
-    });
+    return new RouteCertificates({ ...this.#jobParts(), ...this.#sessionParts(), platform });
   }
 
   #newTreeKeeper(): TreeKeeper | undefined {
@@ -477,7 +419,8 @@ export class Components {
       'image fetches': (signal) => this.#images.run(signal),
       checkpoints: (signal) => new CheckpointKeeper(parts, term).run(signal),
       restore: (signal) => restore.run(signal),
-      volumes: (signal) => this.#volumes.lead(term, signal),
+      volumes: (signal) =>
+        leadVolumes({ ...parts, takeBackup: this.#takeBackup.bind(this) }, term, signal),
       images: (signal) => keepImagesArchived(parts, signal),
       'image pins': (signal) => new ImagePinner(parts, term).run(signal),
       'spare images': (signal) => new SpareKeeper(parts, term).run(signal),
@@ -508,7 +451,8 @@ export class Components {
       .filter(({ wallMs }) => wallMs !== 0);
   }
 
-  #jobParts(): JobParts & NodeChannels {
+  /** What the background jobs have in common. */
+  #jobParts(): ManagerParts & LeaderJobParts & NodeChannels {
     return {
       ...this.#parts,
       channelTo: (id) => this.#calls.channelTo(asId(id)),

@@ -9,8 +9,7 @@ import { awaitSignal } from '../common/run/await-signal.ts';
 import { sleepAwake } from '../common/run/awake-sleep.ts';
 import { withStallLimit } from '../common/run/deadline.ts';
 import { TaskGroup } from '../common/run/task-group.ts';
-import { Wakeup } from '../common/run/wakeup.ts';
-import { Table } from '../proto/gen/objects.ts';
+import { Impairment, Table } from '../proto/gen/objects.ts';
 import { bootstrapSet } from './bootstrap/bootstrap.ts';
 import { recoverySet } from './bootstrap/recovery.ts';
 import { Components } from './components.ts';
@@ -18,7 +17,7 @@ import { noteRefusals, noteUnsent } from './consensus/metrics.ts';
 import type { Leadership } from './consensus/port.ts';
 import { clusterEvents } from './controlapi/events/cluster-events.ts';
 import { EventPublisher } from './reports/events/publisher.ts';
-import { runJobs } from './leader/jobs.ts';
+import { runJobs, wakeOn } from './leader/jobs.ts';
 import { ManagerMetrics } from './reports/metrics/manager-metrics.ts';
 import type { ManagerParts } from './parts.ts';
 import type { SetRequest } from './proposer/port.ts';
@@ -29,7 +28,6 @@ import { managersOf } from './rpc/peer-managers.ts';
 import type { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
 import { watchStaleStore } from './agents/dispatcher/stale-store.ts';
-import { Impairment } from '../proto/gen/objects.ts';
 
 /** How long a manager without a leader keeps serving agent sessions. */
 const sessionsLeaderlessMs = 2000;
@@ -331,18 +329,10 @@ export class Manager implements AsyncDisposable {
 
   /** Resolves once the store contains the cluster. */
   async #awaitCluster(signal: AbortSignal): Promise<void> {
-    if (this.view.cluster() !== undefined) return;
-    const changed = new Wakeup();
-    const watcher = this.#components.store.watch(undefined, () => {
-      changed.notify();
-    });
-    try {
-      while (this.view.cluster() === undefined) {
-        await changed.wait(signal);
-        signal.throwIfAborted();
-      }
-    } finally {
-      watcher.close();
+    using changed = wakeOn(this.#components.subscribe.bind(this.#components), 'all');
+    while (this.view.cluster() === undefined) {
+      await changed.wait(signal);
+      signal.throwIfAborted();
     }
   }
 

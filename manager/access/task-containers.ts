@@ -3,7 +3,7 @@ import type { TaskContainer, TaskContainerApi } from '../../proto/ports/task-con
 import { ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { ComposeLabel } from '../../common/pure/labels/labels.ts';
-import { NodeState, TaskState, taskStateName } from '../../proto/gen/objects.ts';
+import { TaskState, taskStateName } from '../../proto/gen/objects.ts';
 import { accessReason } from '../reports/timeline/reasons.ts';
 import { nodeNameOf } from '../specs/nodes/names.ts';
 import { shownSlot } from '../specs/services/job.ts';
@@ -21,6 +21,7 @@ import type { StackScope } from '../../common/pure/access/stack-scope.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { viewFor } from './scope/scoped-view.ts';
 import { usesForeign } from './stack-tokens/references.ts';
+import { isDown } from '../store/node-status.ts';
 
 /** Finds the containers of tasks by the names that users type, and records who uses them. */
 export class TaskContainers implements TaskContainerApi {
@@ -138,8 +139,7 @@ function rank(view: StoreView, task: TaskRow): number {
 }
 
 function isLive(view: StoreView, task: TaskRow): boolean {
-  const node = view.node(asId<'node'>(task.nodeId));
-  return node !== undefined && node.status.state !== NodeState.nodeDown;
+  return !isDown(view.node(task.nodeId));
 }
 
 function containerOf(view: StoreView, task: TaskRow): TaskContainer {

@@ -7,7 +7,6 @@ export interface Lookup<Row> {
   readonly byId: (id: string) => Row | undefined;
   readonly byName: (name: string) => readonly Row[];
   readonly all: () => Iterable<Row>;
-  readonly idOf: (row: Row) => string;
 }
 
 /**
@@ -15,11 +14,12 @@ export interface Lookup<Row> {
  *
  * @throws ShoalError `notFound {kind, ref}` or `ambiguous {kind, ref, matches}`
  */
-export function lookUp<Row>(lookup: Lookup<Row>, ref: string): Row {
+export function lookUp<Row extends { readonly id: string }>(lookup: Lookup<Row>, ref: string): Row {
   const exact = lookup.byId(ref);
   if (exact !== undefined) return exact;
   const named = lookup.byName(ref);
-  const matches = named.length > 0 ? named : prefixMatches(lookup, ref);
+  const hasPrefix = ({ id }: Row): boolean => ref !== '' && id.startsWith(ref);
+  const matches = named.length > 0 ? named : [...lookup.all()].filter(hasPrefix);
   const [first] = matches;
   if (first === undefined)
     throw new ShoalError('notFound', `${lookup.kind} not found`, {
@@ -29,11 +29,4 @@ export function lookUp<Row>(lookup: Lookup<Row>, ref: string): Row {
   throw new ShoalError('ambiguous', `${lookup.kind} is ambiguous`, {
     fields: { kind: lookup.kind, ref, matches: matches.length },
   });
-}
-
-function prefixMatches<Row>(lookup: Lookup<Row>, ref: string): Row[] {
-  const matches: Row[] = [];
-  if (ref === '') return matches;
-  for (const row of lookup.all()) if (lookup.idOf(row).startsWith(ref)) matches.push(row);
-  return matches;
 }

@@ -20,8 +20,10 @@ import {
 import type { StoredLogin } from '../../proto/http/images.ts';
 import { createOp, deleteOp, giveBack, putOp, readOf, take } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';
-import { submitAnyway, submitChange, type Change, type SubmitParts } from '../proposer/submit.ts';
+import { submitAnyway, submitChange, type Change } from '../proposer/submit.ts';
 import { isImageReference } from '../controlapi/validate/image-reference.ts';
+import type { ControlParts } from '../controlapi/control-parts.ts';
+import { freshView } from '../controlapi/fresh-view.ts';
 
 /** Registry logins of a cluster. */
 const maxRegistryLogins = 100;
@@ -30,24 +32,21 @@ const claimSpace = 'registry';
 
 /** The use cases of registry logins on one manager. */
 export class LoginControl implements LoginApi {
-  readonly #parts: SubmitParts;
-  readonly #newId: () => string;
+  readonly #parts: ControlParts;
 
-  constructor(parts: SubmitParts, newId: () => string) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
-    this.#newId = newId;
   }
 
   async put(context: RequestContext, login: Login): Promise<string> {
-    const id = this.#newId();
+    const id = this.#parts.newServiceId();
     const spec = loginSpec(login);
     return await submitChange(this.#parts, context, (view) => loginChange(view, id, spec));
   }
 
   async list(context: RequestContext): Promise<readonly StoredLogin[]> {
-    const { proposer } = this.#parts;
-    await proposer.barrier(context.signal);
-    return proposer.view
+    const view = await freshView(this.#parts, context);
+    return view
       .rows(Table.registryLogins)
       .map(({ spec, updatedAtMs }) => ({
         Registry: spec.registry,

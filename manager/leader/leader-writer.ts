@@ -4,6 +4,7 @@ import type { Claim, Op, Read, TimeStep } from '../../proto/gen/changeset.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { clusterNowMs } from '../store/cluster-time.ts';
 import type { StoreView } from '../store/view.ts';
+import type { Subscribe } from './jobs.ts';
 
 const retryMs = 1000;
 
@@ -11,6 +12,11 @@ export interface LeaderWriterParts {
   readonly proposer: ProposerPort;
   readonly newSetId: () => SetId;
   readonly clock: Clock;
+}
+
+/** What most jobs of the leader need. */
+export interface LeaderJobParts extends LeaderWriterParts {
+  readonly subscribe: Subscribe;
 }
 
 export interface Write {

@@ -9,10 +9,21 @@ import { nodeName } from '../specs/nodes/names.ts';
 import { nodeIs } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import type { RpcChannel } from '../../common/ports/rpc.ts';
 
 const pauseMs = 1000;
 /** How often progress, a conflict or an interruption may restart a step's retry timeout. */
 const timeoutRestartsMax = 10;
+
+export interface NodeChannels {
+  readonly channelTo: (nodeId: string) => RpcChannel;
+}
+
+/** What one request needs in order to ask the nodes. */
+export interface NodeAccess extends NodeChannels {
+  readonly view: StoreView;
+  readonly signal: AbortSignal;
+}
 
 export interface StepParts {
   readonly proposer: { readonly view: Pick<StoreView, 'node'> };

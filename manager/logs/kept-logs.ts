@@ -1,5 +1,4 @@
 // Asks the nodes for the logs of removed tasks, which the store no longer knows.
-import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { newListKeptLogsRequest, type KeptLog } from '../../proto/gen/logs.ts';
@@ -9,7 +8,7 @@ import { nodeName } from '../specs/nodes/names.ts';
 import type { KeptTask } from './broker/log-reader.ts';
 import { isDown } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
-import type { StoreView } from '../store/view.ts';
+import type { NodeAccess } from '../leader/node-step.ts';
 
 /** The nodes answer from memory. */
 const answerMs = 5000;
@@ -31,14 +30,8 @@ export interface KeptSurvey {
   readonly silent: readonly string[];
 }
 
-interface SurveyParts {
-  /** The whole store, so that a service which has passed to another stack does not count as removed. */
-  readonly view: StoreView;
-  readonly channelTo: (nodeId: string) => RpcChannel;
-  readonly signal: AbortSignal;
-}
-
-export async function surveyKeptLogs(parts: SurveyParts, query: KeptQuery): Promise<KeptSurvey> {
+export async function surveyKeptLogs(parts: NodeAccess, query: KeptQuery): Promise<KeptSurvey> {
+  // The view is the whole store, so that a service which has passed to another stack does not count as removed.
   const { view } = parts;
   const { serviceIds, stack, names } = query;
   const answers = await Promise.all(view.nodes().map((node) => listOn(parts, node, query)));
@@ -62,7 +55,7 @@ export function isLogOf({ stack, serviceName }: KeptLog, name: string): boolean 
 }
 
 async function listOn(
-  { channelTo, signal }: SurveyParts,
+  { channelTo, signal }: NodeAccess,
   node: NodeRow,
   { stack, serviceIds }: KeptQuery,
 ): Promise<readonly KeptTask[] | string> {

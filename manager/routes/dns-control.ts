@@ -11,14 +11,16 @@ import { dnsZones, zoneId, zoneOf } from '../https/dns-zones.ts';
 import { rowRead, stateOp } from '../https/records.ts';
 import type { RouteCertificates } from '../https/route-certificates.ts';
 import { certificateSources } from '../https/sources.ts';
-import { submitAnyway, submitChange, type SubmitParts } from '../proposer/submit.ts';
+import { submitAnyway, submitChange } from '../proposer/submit.ts';
 import { reasonWith } from '../reports/timeline/reasons.ts';
 import { deleteOp } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';
+import type { ControlParts } from '../controlapi/control-parts.ts';
+import { freshView } from '../controlapi/fresh-view.ts';
 
 const zonesMax = 100;
 
-interface DnsParts extends SubmitParts {
+export interface DnsParts extends ControlParts {
   readonly certificates?: RouteCertificates | undefined;
 }
 
@@ -31,9 +33,7 @@ export class DnsControl implements DnsProviderApi {
   }
 
   async list({ signal }: RequestContext): Promise<readonly StoredDnsProvider[]> {
-    const { proposer } = this.#parts;
-    await proposer.barrier(signal);
-    return dnsZones(proposer.view)
+    return dnsZones(await freshView(this.#parts, { signal }))
       .toSorted((left, right) => (left.name < right.name ? -1 : 1))
       .map(({ name, provider, updatedAtMs }) => ({
         Zone: name,

@@ -2,9 +2,8 @@ import type { RequestContext } from '../../common/ports/api-call.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { ServiceId } from '../../common/pure/ids.ts';
 import type { RouteApi, RouteSettingsChange } from '../../proto/ports/route-api.ts';
-import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { Facet, NodeState, Table } from '../../proto/gen/objects.ts';
+import { Facet, Table } from '../../proto/gen/objects.ts';
 import { newReportRouteRequest, type NodeRouteReport } from '../../proto/gen/routes.ts';
 import { newRouteSettings, type RouteSettings } from '../../proto/gen/specs.ts';
 import type {
@@ -16,7 +15,6 @@ import type {
 } from '../../proto/http/routes.ts';
 import { routeReportsClient } from '../../proto/rpc/routes.ts';
 import { internalCaId, stateOf } from '../https/records.ts';
-import type { RouteCertificates } from '../https/route-certificates.ts';
 import { nodeName } from '../specs/nodes/names.ts';
 import { putOp } from '../store/ops.ts';
 import { routeSettingsOf, withDefaultPorts } from '../specs/routes/routes.ts';
@@ -24,17 +22,18 @@ import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { requireCluster } from '../controlapi/cluster/cluster.ts';
 import { trafficWindowMsMax, type TrafficView } from '../traffic/traffic-view.ts';
-import { DnsControl } from './dns-control.ts';
+import { DnsControl, type DnsParts } from './dns-control.ts';
 import { guardRouteSettings } from '../controlapi/routes/route-ports.ts';
 import { routeSummary, sumTraffic } from './route-views.ts';
 import { findService } from '../controlapi/services/service.ts';
-import { submitChange, type Change, type SubmitParts } from '../proposer/submit.ts';
+import { submitChange, type Change } from '../proposer/submit.ts';
 import { checkRouteSettings } from '../controlapi/validate/route-settings.ts';
 import { viewFor } from '../access/scope/scoped-view.ts';
 import { routesOf } from '../../common/pure/routes/service-routes.ts';
 import { freshView } from '../controlapi/fresh-view.ts';
 import { checkTrustedServices } from '../controlapi/routes/trusted-services.ts';
 import { maintenanceChange, listMaintenance } from './maintenance.ts';
+import { isDown } from '../store/node-status.ts';
 
 /** Time that `shoal route inspect` waits for each node's report. */
 const routeReportMs = 2_000;
@@ -50,20 +49,16 @@ export interface TrafficParts {
   readonly traffic?: { readonly figures: TrafficView; readonly clock: Clock };
 }
 
-interface RouteParts extends SubmitParts, TrafficParts {
-  readonly certificates?: RouteCertificates | undefined;
-}
+type RouteParts = DnsParts & TrafficParts;
 
 /** The use cases of HTTP routes on one manager. */
 export class RouteControl implements RouteApi {
   readonly dns: DnsControl;
   readonly #parts: RouteParts;
-  readonly #channelTo: (nodeId: string) => RpcChannel;
 
-  constructor(parts: RouteParts, channelTo: (nodeId: string) => RpcChannel) {
+  constructor(parts: RouteParts) {
     this.dns = new DnsControl(parts);
     this.#parts = parts;
-    this.#channelTo = channelTo;
   }
 
   async list(context: RequestContext): Promise<readonly RouteSummary[]> {
@@ -92,7 +87,7 @@ export class RouteControl implements RouteApi {
       const fields = { kind: 'route', ref };
       throw new ShoalError('notFound', `service ${spec.name} has no route`, { fields });
     }
-    const nodes = view.nodes().filter(({ status }) => status.state !== NodeState.nodeDown);
+    const nodes = view.nodes().filter((node) => !isDown(node));
     const answers = await Promise.all(nodes.map((node) => this.#ask(node, row.id, context.signal)));
     const { traffic } = this.#parts;
     return {
@@ -138,7 +133,7 @@ export class RouteControl implements RouteApi {
   async #ask({ id, status }: NodeRow, serviceId: string, signal: AbortSignal): Promise<NodeAnswer> {
     const node = `node ${status.description?.hostname || id}`;
     try {
-      const report = await routeReportsClient(this.#channelTo(id)).reportRoute(
+      const report = await routeReportsClient(this.#parts.channelTo(id)).reportRoute(
         newReportRouteRequest({ serviceId }),
         { signal, deadlineMs: routeReportMs },
       );

@@ -1,4 +1,3 @@
-import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { withBytes } from '../../common/pure/text/progress-text.ts';
 import { newFetchImageRequest } from '../../proto/gen/images.ts';
 import { newInspectVolumesRequest } from '../../proto/gen/volumes.ts';
@@ -11,8 +10,7 @@ import { activeRelease } from './rules/stack.ts';
 import { pinnedImage } from '../images/rules/image-pin.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import type { StoreView } from '../store/view.ts';
-
-export type NodeChannels = Readonly<{ channelTo: (nodeId: string) => RpcChannel }>;
+import type { NodeChannels } from '../leader/node-step.ts';
 
 /** Asks the nodes for the progress of the fetches and copies that a stack's release waits for. A silent node is left out. */
 export async function releaseActivities(

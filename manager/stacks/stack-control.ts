@@ -76,6 +76,7 @@ import { withPresentGuards } from './rollback/rollback-guards.ts';
 import { renewalChange } from './plan/renewal.ts';
 import { withVersionQuestions } from './plan/versions.ts';
 import { foreignNameMask } from '../access/scope/masks.ts';
+import { nodesOf } from '../controlapi/control-parts.ts';
 
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
   pendingImages: new Map(),
@@ -89,12 +90,12 @@ const oneOffRetryMs = 100;
 export class StackControl implements StackApi {
   readonly #parts: StackParts;
   readonly #planner: Planner;
-  readonly #cluster: Pick<ClusterApi, 'volumes' | 'images' | 'channelTo'>;
+  readonly #cluster: Pick<ClusterApi, 'volumes' | 'images'>;
 
-  constructor(parts: StackParts, cluster: Pick<ClusterApi, 'volumes' | 'images' | 'channelTo'>) {
+  constructor(parts: StackParts, cluster: Pick<ClusterApi, 'volumes' | 'images'>) {
     this.#parts = parts;
     this.#cluster = cluster;
-    this.#planner = new Planner(parts, cluster);
+    this.#planner = new Planner(parts);
   }
 
   async list(context: RequestContext): Promise<readonly http.StackSummary[]> {
@@ -138,7 +139,7 @@ export class StackControl implements StackApi {
   async activities(context: RequestContext, name: string): Promise<readonly string[]> {
     const { view } = this.#parts.proposer;
     const { scope, signal } = context;
-    const lines = await releaseActivities(this.#cluster, view, name, signal);
+    const lines = await releaseActivities(this.#parts, view, name, signal);
     return scope ? lines.map(foreignNameMask({ view, scope })) : lines;
   }
 
@@ -155,7 +156,7 @@ export class StackControl implements StackApi {
     if (renewal(staging.proposer.view))
       await submitAnyway(this.#parts, caller.context, (view) => renewal(view) ?? stagingChange([]));
     return this.#planner.shown(
-      await expectCheckpoint(this.#planner.nodes(caller.context), this.#parts.streams, planned),
+      await expectCheckpoint(nodesOf(this.#parts, caller.context), this.#parts.streams, planned),
       project.timeoutSeconds,
     );
   }
@@ -186,19 +187,14 @@ export class StackControl implements StackApi {
     caller: ReleaseCaller,
     stack: string,
     project: Project,
-    { Answers, HostPaths }: http.ReleaseOptions,
+    { Answers, HostPaths: accepted }: http.ReleaseOptions,
   ): Promise<OneOffCreated> {
     for (let attempt = 1; ; attempt += 1) {
       const staging = await this.#planner.staging(caller.context, stack);
       const stored = { ...project, ...nothingPending };
-      const checked = await this.#planner.planProject(
-        staging,
-        caller,
-        { stack, accepted: HostPaths },
-        stored,
-      );
+      const checked = await this.#planner.planProject(staging, caller, { stack, accepted }, stored);
       checkAccepted(checked, { Answers });
-      checkAcceptedPaths(checked.plan, HostPaths);
+      checkAcceptedPaths(checked.plan, accepted);
       try {
         return await storeOneOff({ ...this.#parts, ...staging }, caller.context, checked, project);
       } catch (error) {
@@ -251,7 +247,7 @@ export class StackControl implements StackApi {
     // A plain rollback completes an undo that has failed after its swap.
     const mayBeHeld = !!data || (!!row?.releases.hold && caller.context.role === 'admin');
     const target = rollbackTarget(staging.proposer.view, stack, row, { to, mayBeHeld });
-    const nodes = this.#planner.nodes(caller.context);
+    const nodes = nodesOf(this.#parts, caller.context);
     const options = { stack, runsJobs: false, accepted: request.HostPaths };
     const planWith = (answers: readonly string[]): Promise<Planned> =>
       this.#planner.plan(staging, caller, options, (context) => {
@@ -319,7 +315,7 @@ export class StackControl implements StackApi {
     request: CommandRequest,
   ): Promise<CommandStart> {
     const staging = await this.#planner.staging(caller.context, stack);
-    const parts = { ...staging, nodes: this.#planner.nodes(caller.context) };
+    const parts = { ...staging, nodes: nodesOf(this.#parts, caller.context) };
     const started = await storeCommand(parts, caller, stack, request);
     return withMasked(staging.proposer.view, caller.context, started, 'Interrupted');
   }
@@ -376,14 +372,9 @@ export class StackControl implements StackApi {
   async #remember(
     context: RequestContext,
     name: string,
-    {
-      pathClasses,
-      pathStates,
-      origin,
-      updates,
-      names,
-    }: Pick<Staged, 'pathClasses' | 'pathStates' | 'origin' | 'updates' | 'names'>,
+    memory: Pick<Staged, 'pathClasses' | 'pathStates' | 'origin' | 'updates' | 'names'>,
   ): Promise<void> {
+    const { pathClasses, pathStates, origin, updates, names } = memory;
     const known = this.#parts.proposer.view.row(Table.stacks, name)?.memory;
     const hasClasses = knowsPaths(known, { pathClasses, pathStates });
     const isKnown = hasClasses && nextOrigin(known?.origin, origin) === known?.origin;

@@ -18,37 +18,29 @@ import { LeaderWriter } from '../leader/leader-writer.ts';
 export interface ClusterVolumesParts
   extends Omit<VolumeKeeperParts, 'runners'>, BackupSchedulerParts {}
 
-/** The leader's work on volumes that needs the nodes: moves, backups and restores. */
-export class ClusterVolumes {
-  readonly #parts: ClusterVolumesParts;
-
-  constructor(parts: ClusterVolumesParts) {
-    this.#parts = parts;
-  }
-
-  /** Works as the leader of `term`, until `signal` aborts. */
-  async lead(term: number, signal: AbortSignal): Promise<void> {
-    await catchUp(this.#parts, signal);
-    const backups = new BackupScheduler(this.#parts, term);
-    const move = withSwaps(this.#parts, moveRunner(this.#parts));
-    const writer = new LeaderWriter(this.#parts, term, 'volumes');
-    const restore = restoreRunner(this.#parts, signal);
-    const runners: OperationRunners = new Map([
-      [
-        VolumeOperationKind.operationMove,
-        withConversions(this.#parts, afterPullingImages(this.#parts, move)),
-      ],
-      [VolumeOperationKind.operationBackup, backups.runner],
-      [VolumeOperationKind.operationRestore, withDataRollbacks(this.#parts, writer, restore)],
-    ]);
-    const keeper = new VolumeKeeper({ ...this.#parts, runners }, term);
-    await runJobs(signal, {
-      keeper: (inner) => keeper.run(inner),
-      conversions: (inner) => new ConversionEnds(this.#parts, term).run(inner),
-      standbys: (inner) => careForPairs(this.#parts, term, inner),
-      'standby checks': (inner) => verifyPairs(this.#parts, term, inner),
-      backups: (inner) => backups.run(inner),
-      'stored state': (inner) => followState(this.#parts, term, inner),
-    });
-  }
+/** The leader's work on volumes that needs the nodes: moves, backups and restores. It lasts until `signal` aborts. */
+export async function leadVolumes(
+  parts: ClusterVolumesParts,
+  term: number,
+  signal: AbortSignal,
+): Promise<void> {
+  await catchUp(parts, signal);
+  const backups = new BackupScheduler(parts, term);
+  const move = withSwaps(parts, moveRunner(parts));
+  const writer = new LeaderWriter(parts, term, 'volumes');
+  const restore = restoreRunner(parts, signal);
+  const runners: OperationRunners = new Map([
+    [VolumeOperationKind.operationMove, withConversions(parts, afterPullingImages(parts, move))],
+    [VolumeOperationKind.operationBackup, backups.runner],
+    [VolumeOperationKind.operationRestore, withDataRollbacks(parts, writer, restore)],
+  ]);
+  const keeper = new VolumeKeeper({ ...parts, runners }, term);
+  await runJobs(signal, {
+    keeper: (inner) => keeper.run(inner),
+    conversions: (inner) => new ConversionEnds(parts, term).run(inner),
+    standbys: (inner) => careForPairs(parts, term, inner),
+    'standby checks': (inner) => verifyPairs(parts, term, inner),
+    backups: (inner) => backups.run(inner),
+    'stored state': (inner) => followState(parts, term, inner),
+  });
 }

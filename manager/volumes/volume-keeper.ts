@@ -1,8 +1,6 @@
-import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { asId, type NodeId, type SetId } from '../../common/pure/ids.ts';
+import { asId } from '../../common/pure/ids.ts';
 import { isAnonymousName } from '../../common/pure/volumes/image-volumes.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
@@ -33,17 +31,16 @@ import {
 import { copyOn, homeName, homeNode } from './rules/copies.ts';
 import { isHostPath } from './rules/policy.ts';
 import { tasksMounting } from './rules/users.ts';
-import { runJobs, watchTables, type Subscribe } from '../leader/jobs.ts';
+import { runJobs, watchTables } from '../leader/jobs.ts';
 import { reasonWith } from '../reports/timeline/reasons.ts';
-import type { ProposerPort } from '../proposer/port.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
-import { LeaderWriter } from '../leader/leader-writer.ts';
+import { LeaderWriter, type LeaderJobParts } from '../leader/leader-writer.ts';
 import type { OperationRun, OperationRunners } from './operation.ts';
 import { hasVanished } from './rules/vanished.ts';
 import { isLeaving } from '../standby/rules/conversions.ts';
 import { activeStandby } from '../standby/rules/pairs.ts';
 import { setPlainHome } from '../standby/rules/lost.ts';
-import { runStep } from '../leader/node-step.ts';
+import { runStep, type NodeChannels } from '../leader/node-step.ts';
 import { missedFields, runsUndoneBy } from '../stacks/data/rules/missed-jobs.ts';
 import { nodeIs, isReporting } from '../store/node-status.ts';
 import { givesUpAtMs, turnChange } from './placement/turn.ts';
@@ -56,13 +53,8 @@ const markRetryMs = 10_000;
 /** Bounds what the waiting operations cost on a busy store. */
 const turnPauseMs = 50;
 
-export interface VolumeKeeperParts {
-  readonly proposer: ProposerPort;
-  readonly subscribe: Subscribe;
-  readonly channelTo: (nodeId: NodeId) => RpcChannel;
+export interface VolumeKeeperParts extends LeaderJobParts, NodeChannels {
   readonly runners: OperationRunners;
-  readonly newSetId: () => SetId;
-  readonly clock: Clock;
   readonly log: Log;
 }
 
@@ -295,7 +287,7 @@ export class VolumeKeeper {
     const pairId = activeStandby(row)?.pairId ?? '';
     const { lineage, generation, hadData } = home;
     try {
-      await nodeVolumesClient(this.#parts.channelTo(asId(home.nodeId))).markVolume(
+      await nodeVolumesClient(this.#parts.channelTo(home.nodeId)).markVolume(
         newMarkVolumeRequest({ name, lineage, generation, hadData, pairId }),
         { signal, deadlineMs: markRetryMs },
       );

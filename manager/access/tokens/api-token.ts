@@ -49,7 +49,6 @@ export function removeTokenChange(view: StoreView, ref: string): Change<void> {
       byId: (key) => view.row(Table.apiTokens, key),
       byName: (name) => view.named(Table.apiTokens, name),
       all: () => view.rows(Table.apiTokens),
-      idOf: (row) => row.id,
     },
     ref,
   );

@@ -15,10 +15,10 @@ import { toPem } from '../../ca/pem.ts';
 import { apiTemplate } from '../../ca/templates.ts';
 import { digestKey } from '../../store/tables/api-tokens.ts';
 import { createTokenChange, removeTokenChange, tokenView } from './api-token.ts';
-import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
-import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { submitAnyway, submitChange } from '../../proposer/submit.ts';
 import { checkScope } from './token-scope.ts';
 import { apiLabel } from '../../../common/pure/labels/labels.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 /** Lets secret scanners recognise a bearer token. */
 const secretPrefix = 'shoal_';
@@ -31,8 +31,7 @@ const unlimitedCertificateMs = 20 * 365 * 24 * 3_600_000;
 /** A credential as the manager checks it, and as its owner receives it. */
 type NewCredential = readonly [Credential, Omit<CreatedToken, 'id'>];
 
-interface TokenParts extends SubmitParts {
-  readonly ca: CaParts;
+interface TokenParts extends ControlParts {
   /** The host's own clock. After an outage it is ahead of cluster time until the leader's step. */
   readonly hostWallMs?: () => number;
 }
@@ -40,11 +39,9 @@ interface TokenParts extends SubmitParts {
 /** The use cases of API tokens on one manager. */
 export class TokenControl implements TokenApi {
   readonly #parts: TokenParts;
-  readonly #newId: () => string;
 
-  constructor(parts: TokenParts, newId: () => string) {
+  constructor(parts: TokenParts) {
     this.#parts = parts;
-    this.#newId = newId;
   }
 
   async create(context: RequestContext, request: TokenRequest): Promise<CreatedToken> {
@@ -62,7 +59,7 @@ export class TokenControl implements TokenApi {
       stacks: [...new Set(scope?.stacks)],
       grants: [...new Set(scope?.grants)],
     });
-    const id = this.#newId();
+    const id = this.#parts.newServiceId();
     await submitChange(this.#parts, context, (view) => createTokenChange(view, id, spec));
     return { id, ...issued };
   }

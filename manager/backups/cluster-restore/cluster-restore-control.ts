@@ -11,7 +11,6 @@ import { awaitsLoad } from '../rules/dumps.ts';
 import { unrestored } from '../rules/unrestored.ts';
 import { contentsInUse, holdersOfContent } from '../cluster/rules/contents.ts';
 import { restoreProgress, volumeVerdict } from './rules/restore-progress.ts';
-import { clusterNowMs } from '../../store/cluster-time.ts';
 import {
   clusterRestore,
   isRestoring,
@@ -19,22 +18,19 @@ import {
   readRestore,
 } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
-import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { submitChange } from '../../proposer/submit.ts';
 import { freshView } from '../../controlapi/fresh-view.ts';
 import { checkedLocation } from '../repository/repository-spec.ts';
+import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
 
 /** Later than this after a complete restore, the same command more likely asks for another one. */
 const attachMs = 3_600_000;
 
-interface ClusterRestoreParts extends SubmitParts {
-  readonly wallMs: () => number;
-}
-
 /** Shows and continues the restore that the cluster came from. */
 export class ClusterRestoreControl implements ClusterRestoreApi {
-  readonly #parts: ClusterRestoreParts;
+  readonly #parts: ControlParts;
 
-  constructor(parts: ClusterRestoreParts) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
   }
 
@@ -43,7 +39,7 @@ export class ClusterRestoreControl implements ClusterRestoreApi {
     const restore = clusterRestore(view);
     if (restore === undefined)
       throw new ShoalError('notFound', 'this cluster was not restored from a backup location');
-    return restoreProgress({ view, restore, nowMs: this.#nowMs });
+    return restoreProgress({ view, restore, nowMs: nowMsOf(this.#parts) });
   }
 
   async resume(
@@ -53,14 +49,14 @@ export class ClusterRestoreControl implements ClusterRestoreApi {
     await submitChange(this.#parts, context, (view) => {
       const restore = requireSame(view, request);
       const failed = restore.volumes.filter((one) => volumeVerdict(view, one).State === 'failed');
-      if (isComplete(view, restore) && this.#nowMs > restore.changedAtMs + attachMs)
+      if (isComplete(view, restore) && nowMsOf(this.#parts) > restore.changedAtMs + attachMs)
         throw inSwarm('whose restore has ended');
       const next = {
         ...restore,
         nodes: request.Nodes ?? restore.nodes,
         stage:
           restore.stage === RestoreStage.stageNodes ? restore.stage : RestoreStage.stageContents,
-        changedAtMs: this.#nowMs,
+        changedAtMs: nowMsOf(this.#parts),
         revision: view.revision,
         volumes: restore.volumes.map((one) =>
           failed.includes(one) ? { ...one, attempts: 0 } : one,
@@ -76,10 +72,6 @@ export class ClusterRestoreControl implements ClusterRestoreApi {
       };
     });
     return await this.progress(context);
-  }
-
-  get #nowMs(): number {
-    return clusterNowMs(this.#parts.proposer.view, this.#parts.wallMs());
   }
 }
 

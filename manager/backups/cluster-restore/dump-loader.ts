@@ -123,11 +123,8 @@ export class DumpLoader {
   }
 
   async #load(dump: PendingDump, signal: AbortSignal): Promise<void> {
-    const {
-      newest: { name, snapshot },
-      load,
-      command,
-    } = dump;
+    const { load, command } = dump;
+    const { name, snapshot } = dump.newest;
     const { view } = this.#parts.proposer;
     const task = taskOf(view, dump);
     let error: ReportedError | undefined = { message: 'the task has stopped' };

@@ -14,12 +14,17 @@ import {
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { putJob, withRunsReplaced } from '../../orchestrator/job/runs.ts';
 import { isScheduled } from '../../specs/services/cron-labels.ts';
-import { backupDamaged } from '../../store/backup.ts';
 import { putRestore, clusterRestore } from '../../store/cluster-restore.ts';
 import { createOp, deleteOp, giveBack, homeOf, putOp, take } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { applyChanges, type BackupState, type Change, type Restorer } from './takeover.ts';
+import {
+  applyChanges,
+  backupStateOf,
+  type BackupState,
+  type Change,
+  type Restorer,
+} from './takeover.ts';
 
 /** The cluster id, the root CA and the join tokens of a rehearsal. */
 interface NewIdentity extends Pick<
@@ -75,15 +80,8 @@ export function separateFromOriginal(
       ),
   ];
   const changes = steps.map((ops) => ({ claims: [], ops }));
-  applyChanges(store, [...changes, ...replaceIdentity(currentState(state), identity)], self);
-  return currentState(state);
-}
-
-function currentState({ store }: BackupState): BackupState {
-  const cluster = store.view.cluster();
-  const authority = store.view.authority();
-  if (cluster === undefined || authority === undefined) throw backupDamaged('it holds no cluster');
-  return { store, cluster, authority };
+  applyChanges(store, [...changes, ...replaceIdentity(backupStateOf(store), identity)], self);
+  return backupStateOf(store);
 }
 
 /** The node is then neither fenced nor a peer of the data plane. `status.address` stays for constraints: no node dials it. */

@@ -1,4 +1,3 @@
-import { limits } from '../../../common/pure/limits.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { RestoreStage, Table, type ClusterRestore } from '../../../proto/gen/objects.ts';
 import { wakeOn } from '../../leader/jobs.ts';
@@ -6,19 +5,18 @@ import { describeContent } from '../cluster/rules/contents.ts';
 import type { RestoreScope } from './rules/restore-progress.ts';
 import { clusterRestore, isRestoring } from '../../store/cluster-restore.ts';
 import type { NodeJobParts } from '../repository/node-jobs.ts';
-import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
-import type { VolumeKeeperParts } from '../../volumes/volume-keeper.ts';
+import { LeaderWriter, type LeaderJobParts, type Write } from '../../leader/leader-writer.ts';
 import type { MissingContent } from './contents.ts';
 import { DumpLoader } from './dump-loader.ts';
 import { changeRestore, nextRestoreStep } from './restore-steps.ts';
+import { storedText } from '../rules/backups.ts';
 
 const pollMs = 200;
 /** The waits before further attempts at the trees and images that could not be read. */
 const contentRetriesMs = [2000, 10_000, 20_000];
 const gapsMax = 20;
 
-export interface RestoreDriverParts
-  extends LeaderWriterParts, Omit<NodeJobParts, 'proposer'>, Pick<VolumeKeeperParts, 'subscribe'> {
+export interface RestoreDriverParts extends LeaderJobParts, Omit<NodeJobParts, 'proposer'> {
   readonly restoreContents: (signal: AbortSignal) => Promise<readonly MissingContent[]>;
 }
 
@@ -89,6 +87,5 @@ export class RestoreDriver {
 }
 
 function gapOf(missing: MissingContent): string {
-  const text = `${describeContent(missing)} is missing (${missing.error})`;
-  return text.slice(0, limits.taskTextLength).toWellFormed();
+  return storedText(`${describeContent(missing)} is missing (${missing.error})`);
 }

@@ -27,6 +27,7 @@ import type { BackupStorage } from '../repository/repositories.ts';
 import { managersIn, type RestoreSetting } from './restore-plan.ts';
 import type { Survey } from './survey.ts';
 import { isDown } from '../../store/node-status.ts';
+import type { Restorer } from './takeover.ts';
 
 /** Longer than a worker waits between two attempts to connect. */
 const graceMs = 15_000;
@@ -39,10 +40,7 @@ export interface RestoreOrder {
   readonly setting: RestoreSetting;
 }
 
-interface Self {
-  readonly managerAddress: string;
-  readonly wallMs: number;
-}
+type Self = Pick<Restorer, 'managerAddress' | 'wallMs'>;
 
 /** The operations of each change set that begins the restore. They follow those of the takeover. */
 export function beginRestore(

@@ -12,12 +12,11 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { backupMethod } from '../rules/backup-method.ts';
 import { isRestorable } from '../rules/unrestored.ts';
-import { seriesOf } from '../../store/tables/volumes.ts';
+import { seriesOf, type VolumeRow } from '../../store/tables/volumes.ts';
 import { copyOn, homeNode } from '../../volumes/rules/copies.ts';
 import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
 import { slotsBoundTo } from '../../volumes/rules/users.ts';
 import { parseBackup } from '../../store/backup.ts';
-import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { clusterRepository, volumeRepository } from '../repository/repositories.ts';
 import { snapshotText } from '../volumes/shrunk-snapshot.ts';

@@ -10,16 +10,15 @@ import { backupDamaged, backupTooNew } from '../../store/backup.ts';
 import { isBelowFloor } from '../../store/levels.ts';
 import { createOp, homeOf, putOp, take } from '../../store/ops.ts';
 import { givenUpRaftId, raftIdSpace } from '../../store/raft-ids.ts';
-import type { AuthorityRow, ClusterRow, NodeRow } from '../../store/rows.ts';
+import type { ClusterRow, NodeRow } from '../../store/rows.ts';
 import { SnapshotInstaller } from '../../store/snapshot-installer.ts';
 import { Store } from '../../store/store.ts';
 import { doubtPairs } from '../../standby/rules/doubt.ts';
+import type { IssuingState } from '../../ca/issuing.ts';
 
 /** The state from a backup, loaded into a separate store. */
-export interface BackupState {
+export interface BackupState extends IssuingState {
   readonly store: Store;
-  readonly cluster: ClusterRow;
-  readonly authority: AuthorityRow;
 }
 
 /** The node that restores a backup. It is new to the cluster. */
@@ -62,6 +61,10 @@ export async function loadBackupState(
     // The store trusts its own snapshots, so a damaged record may break an invariant before the checksum is reached.
     throw backupDamaged(isShoalError(error) ? error.message : 'its records are inconsistent');
   }
+  return backupStateOf(store);
+}
+
+export function backupStateOf(store: Store): BackupState {
   const cluster = store.view.cluster();
   const authority = store.view.authority();
   if (cluster === undefined || authority === undefined) throw backupDamaged('it holds no cluster');

@@ -4,8 +4,7 @@ import { wakeOn } from '../../leader/jobs.ts';
 import { followsChanges, isStateBehind } from './rules/stored-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
-import type { VolumeKeeperParts } from '../../volumes/volume-keeper.ts';
+import { LeaderWriter, type LeaderJobParts, type Write } from '../../leader/leader-writer.ts';
 
 /** Changes within this time share a backup. */
 const debounceMs = 2000;
@@ -25,7 +24,7 @@ const watched: readonly Table[] = [
 
 /** Brings the cluster's next backup forward while its stored state is behind, until `signal` aborts. The scheduler runs and retries it. */
 export async function followState(
-  parts: LeaderWriterParts & Pick<VolumeKeeperParts, 'subscribe'>,
+  parts: LeaderJobParts,
   term: number,
   signal: AbortSignal,
 ): Promise<void> {

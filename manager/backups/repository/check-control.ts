@@ -1,6 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { BackupCheckApi } from '../../../proto/ports/backup-check-api.ts';
-import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/backups/snapshot-id.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
@@ -27,30 +26,23 @@ import { volumeRow } from '../../volumes/rules/users.ts';
 import { isRehearsal, isRestoring } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { requireStorage } from './node-jobs.ts';
+import { jobPartsOf, requireStorage } from './node-jobs.ts';
 import { checkingNode, RepositoryChecks, type RepositoryChecksParts } from './repository-checks.ts';
-import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
-import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { submitChange } from '../../proposer/submit.ts';
 import { snapshotView } from '../volumes/backup-views.ts';
 import { findSnapshot } from '../volume-restore/restore-plan.ts';
 import { errorWithOutput } from '../rules/command-output.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 const keepAliveMs = 10_000;
 const pollMs = 500;
 
-interface CheckControlParts extends SubmitParts {
-  readonly ca: CaParts;
-  readonly leaderNodeId: () => string;
-}
-
 /** `volume verify` and `volume repair` on one manager. */
 export class CheckControl implements BackupCheckApi {
-  readonly #parts: CheckControlParts;
-  readonly #streams: StreamOpener;
+  readonly #parts: ControlParts;
 
-  constructor(parts: CheckControlParts, streams: StreamOpener) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
-    this.#streams = streams;
   }
 
   async verify(
@@ -77,7 +69,7 @@ export class CheckControl implements BackupCheckApi {
   }
 
   async #checksOf(context: RequestContext, name: string): Promise<RepositoryChecks> {
-    const { proposer, ca, leaderNodeId } = this.#parts;
+    const { proposer, leaderNodeId } = this.#parts;
     await proposer.barrier(context.signal);
     requireStorage(this.#view);
     if (isRestoring(this.#view) || isRehearsal(this.#view))
@@ -88,9 +80,7 @@ export class CheckControl implements BackupCheckApi {
     const node = checkingNode(this.#view, target, leaderNodeId());
     if (node === undefined) throw new ShoalError('unavailable', 'the cluster has no leader');
     const parts: RepositoryChecksParts = {
-      proposer,
-      streams: this.#streams,
-      clock: ca.clock,
+      ...jobPartsOf(this.#parts),
       write: async (compute, signal) => {
         // The backups of a removed volume can be verified, and there is no row for the result.
         if (compute(this.#view) === undefined) return;

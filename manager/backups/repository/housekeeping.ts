@@ -1,7 +1,6 @@
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { newKeepPolicy, type KeepPolicy } from '../../../proto/gen/backups.ts';
-import { clusterTarget, storedBackups, type Taken } from '../rules/backups.ts';
+import { clusterTarget, storedBackups, storedText, type Taken } from '../rules/backups.ts';
 import type { NodeJobParts, NodeJobs } from './node-jobs.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 
@@ -55,7 +54,7 @@ function putOff(
   target: string,
   error: ShoalError,
 ): HousekeepingOutcome {
-  const reason = error.message.slice(0, limits.taskTextLength).toWellFormed();
+  const reason = storedText(error.message);
   const nowMs = clusterNowMs(view, clock.wallMs());
   const sinceMs = storedBackups(view, target)?.state.skippedHousekeeping?.sinceMs || nowMs;
   const skippedHousekeeping = { reason, sinceMs };

@@ -13,6 +13,7 @@ import { withCommonFormat } from '../rules/old-restic.ts';
 import { NodeBackupClient } from './node-client.ts';
 import { volumeRepository } from './repositories.ts';
 import { naming, runStep, type StepPolicy } from '../../leader/node-step.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 export interface NodeJobParts {
   readonly proposer: Pick<ProposerPort, 'view'>;
@@ -90,4 +91,9 @@ function jobError(cause: ShoalError): ShoalError {
     ([key]) => key === 'isLasting' || key === 'outputLength',
   );
   return new ShoalError(code, cause.message, { cause, fields: Object.fromEntries(kept) });
+}
+
+/** What a request to the API needs in order to run jobs. */
+export function jobPartsOf(parts: ControlParts): NodeJobParts {
+  return { proposer: parts.proposer, streams: parts, clock: parts.ca.clock };
 }

@@ -1,6 +1,5 @@
 // When backups are checked, and what the stored results mean.
 import { backoffMs } from '../../../common/pure/backoff.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { Inspection } from '../../../proto/gen/backups.ts';
 import {
   newBackupChecks,
@@ -12,6 +11,7 @@ import {
   type CheckFailure,
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
+import { storedText } from './backups.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 86_400_000;
@@ -124,12 +124,8 @@ export interface Inspected {
 }
 
 export function judgeInspection(inspected: Inspected): CheckedRepository {
-  const {
-    kind,
-    place,
-    before,
-    inspection: { repositoryId, damage },
-  } = inspected;
+  const { kind, place, before, inspection } = inspected;
+  const { repositoryId, damage } = inspection;
   return newCheckedRepository({
     kind,
     place,
@@ -158,11 +154,8 @@ function lacksLatest({ inspection, taken, extraDump, stored }: Inspected): boole
 }
 
 /** Any image or tree may be in use, until a backup has stored those in use again. */
-function lacksContents({
-  before,
-  inspection: { repositoryId, damage },
-  taken,
-}: Inspected): boolean {
+function lacksContents({ before, inspection, taken }: Inspected): boolean {
+  const { repositoryId, damage } = inspection;
   const isUnhealed = taken === '' && before?.affectsLatest === true;
   if (repositoryId === '') return isUnhealed || (taken === '' && Boolean(before?.repositoryId));
   if (damage === undefined) return false;
@@ -177,11 +170,8 @@ function isBack({ kind, before, inspection, taken, stored }: Inspected): boolean
   return holdsContents(kind) ? taken === '' : stored !== '' && !inspection.missing.includes(stored);
 }
 
-function lossOf({
-  before,
-  inspection: { repositoryId, missing, later, corruptSnapshots },
-  stored,
-}: Inspected): string {
+function lossOf({ before, inspection, stored }: Inspected): string {
+  const { repositoryId, missing, later, corruptSnapshots } = inspection;
   if (corruptSnapshots > 0)
     return `the storage has corrupted the files of ${corruptSnapshots} of the snapshots, which are no longer listed`;
   if (before === undefined || before.repositoryId === '') return '';
@@ -206,8 +196,4 @@ export function afterCheck(
     damagedSinceMs: repositories.some(isDamaged) ? checks.damagedSinceMs || atMs : 0,
     readDueMs: checks.readDueMs || atMs + hourMs,
   };
-}
-
-function storedText(text: string): string {
-  return text.slice(0, limits.taskTextLength).toWellFormed();
 }

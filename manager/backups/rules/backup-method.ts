@@ -1,8 +1,7 @@
 // What the backup of a volume stores: its files, a dump, or both.
-import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { seriesOf, type VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { BackupMode } from './backup-labels.ts';
-import { seriesOf } from '../../store/tables/volumes.ts';
 import { backupSources, type BackupSource } from './backups.ts';
 import { dumpedVolumes } from './dump-scope.ts';
 

@@ -29,6 +29,7 @@ import {
   volumeRow,
   type SlotUses,
 } from '../../volumes/rules/users.ts';
+import type { Draft } from '../../store/decider.ts';
 
 /** Stands for the cluster's own backup where a volume's name is expected. No volume or host path has this name. */
 export const clusterTarget = ':cluster';
@@ -57,13 +58,12 @@ export function backupSources(view: StoreView): ReadonlyMap<string, readonly Bac
         Number(left.schedule === '') - Number(right.schedule === '') ||
         left.service.createdAtMs - right.service.createdAtMs,
     );
-  const byVolume = new Map<string, readonly BackupSource[]>();
+  const byVolume = new Map<string, BackupSource[]>();
   for (const source of sources) {
     for (const slot of slotUsesOf(view, source.service))
       for (const { name } of slot.uses.filter(isBound)) {
-        const known = byVolume.get(name) ?? [];
-        if (known.at(-1)?.service !== source.service)
-          byVolume.set(name, [...known, { ...source, ...slot }]);
+        const known = byVolume.getOrInsert(name, []);
+        if (known.at(-1)?.service !== source.service) known.push({ ...source, ...slot });
       }
   }
   return byVolume;
@@ -123,7 +123,7 @@ export function beginSeries(
   view: StoreView,
   name: string,
   seriesMs: number,
-): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
+): Pick<Draft, 'reads' | 'ops'> {
   const stored = storedBackups(view, name);
   if (stored === undefined || backupRepository(view) === undefined) return { reads: [], ops: [] };
   return { reads: [stored.read], ops: [stored.put({ ...stored.state, seriesMs, series: '' })] };
@@ -225,4 +225,8 @@ export function afterAttempt(
   };
   const outcome = result.dumpError ? failed : { failedAtMs: 0, failures: 0 };
   return { ...ended, dueAtMs, success, skippedHousekeeping, ...outcome };
+}
+
+export function storedText(text: string): string {
+  return text.slice(0, limits.taskTextLength).toWellFormed();
 }

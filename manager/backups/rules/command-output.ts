@@ -1,7 +1,7 @@
 // The standard error of a backup or load command is stored apart from the error that quotes it.
 import type { ErrorFields } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { splitCommandOutput } from '../../../common/pure/cluster/older-texts.ts';
+import { storedText } from './backups.ts';
 
 interface StoredError {
   readonly error: string;
@@ -15,7 +15,7 @@ export interface ReportedError {
 
 /** The stored form of an error that a node has reported. */
 export function storedError({ message, fields }: ReportedError): StoredError {
-  const error = message.slice(0, limits.taskTextLength).toWellFormed();
+  const error = storedText(message);
   const length = fields?.['outputLength'];
   if (typeof length !== 'number') return splitCommandOutput(error);
   if (length === 0) return { error, output: '' };

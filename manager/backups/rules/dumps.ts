@@ -85,11 +85,8 @@ export function dumpGap(
   view: StoreView,
   dump: PendingDump,
 ): { readonly reason: string; readonly remedy: string } | undefined {
-  const {
-    newest: { name },
-    load,
-    command,
-  } = dump;
+  const { load, command } = dump;
+  const { name } = dump.newest;
   if (load.operationId !== '' || (command !== '' && loadFailures(dump) < loadAttemptsMax))
     return undefined;
   const service = dump.service.current.spec.name;

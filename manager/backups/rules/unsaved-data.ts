@@ -1,16 +1,10 @@
 // Databases whose latest writes are only in memory, where a copy of their files misses them.
 import { unsavedAdvice } from '../../../common/pure/volumes/data-advice.ts';
 import { databaseOfImage, needsNoSave } from '../../../common/pure/volumes/databases.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import type { CheckpointVolume } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';
 import { slotsBoundTo } from '../../volumes/rules/users.ts';
-
-/** What to store of a node's `BackupResult.unsaved`. */
-export function storedUnsaved(unsaved: string | undefined): string | undefined {
-  return unsaved?.slice(0, limits.taskTextLength).toWellFormed();
-}
 
 /** Says what a copy lacks. If its node has asked no server to save, the specs of the volume's services decide. */
 export function unsavedDataWarning(

@@ -18,7 +18,6 @@ import { newestWarning, shrinkWarning } from '../volumes/shrunk-snapshot.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { snapshotView } from '../volumes/backup-views.ts';
 import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
-import type { VolumeParts } from '../../volumes/api/survey.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
 import { pairReportOf } from '../../standby/rules/pairs.ts';
@@ -26,11 +25,12 @@ import { requirePairSpace } from '../../../common/pure/standby/pair-space.ts';
 import { manualLoadSteps } from '../rules/dumps.ts';
 import { deadlines } from '../../deadlines.ts';
 import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 /** How long the listing of a dry run serves the request that follows it. */
 const listingKeepMs = 60_000;
 
-interface RestoreStarterParts extends VolumeParts {
+interface RestoreStarterParts extends ControlParts {
   readonly ownNodeId: () => string;
   readonly list: (
     node: NodeRow,

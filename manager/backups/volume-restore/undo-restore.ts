@@ -10,16 +10,16 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { checkAnswered, checkUnchanged } from '../../volumes/api/checks.ts';
 import { checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
-import { surveyVolume, type VolumeParts } from '../../volumes/api/survey.ts';
-import { clusterNowMs } from '../../store/cluster-time.ts';
+import { surveyVolume } from '../../volumes/api/survey.ts';
 import type { StoreView } from '../../store/view.ts';
 import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { wayBack } from '../../stacks/checkpoints/rules/advice.ts';
+import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
 
 /** Implements `VolumeApi.undoRestore`. */
 export async function undoRestore(
-  parts: VolumeParts,
+  parts: ControlParts,
   context: RequestContext,
   { Name: name, ID: wanted, DryRun: isDryRun }: UndoRequest,
 ): Promise<UndoResponse> {
@@ -55,7 +55,7 @@ export async function undoRestore(
         id,
         snapshot: '',
         replacedId: Content.ID,
-        startedAtMs: nowMs(parts),
+        startedAtMs: nowMsOf(parts),
         missedRuns: runsAfter(view, name, timeMs),
       };
       return {
@@ -88,8 +88,4 @@ function notAtHome(
   return refused(
     `the replaced content ${id} of volume ${Name} has stayed on ${holder.Node}: first ${wayBack(view, [{ name: Name, nodeId: holder.NodeID }])}`,
   );
-}
-
-function nowMs({ proposer, wallMs }: VolumeParts): number {
-  return clusterNowMs(proposer.view, wallMs());
 }

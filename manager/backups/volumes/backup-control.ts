@@ -1,5 +1,4 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { StreamOpener } from '../../../common/ports/streams.ts';
 import type {
   VolumeBackupApi,
   Download,
@@ -33,7 +32,6 @@ import { formatRetention } from '../rules/retention.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { isStateBehind } from '../cluster/rules/stored-state.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { clusterNowMs } from '../../store/cluster-time.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { backupRepositoryId } from '../../store/tables/backup-repositories.ts';
@@ -44,9 +42,8 @@ import { jobNodeOf, NodeJobs, requireStorage, type NodeJobParts } from '../repos
 import { clusterRepository } from '../repository/repositories.ts';
 import { unsavedDataWarning } from '../rules/unsaved-data.ts';
 import { newestWarning } from './shrunk-snapshot.ts';
-import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
-import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { submitChange } from '../../proposer/submit.ts';
 import { backupStatus, snapshotView, fileView } from './backup-views.ts';
 import { refuseDamagedNewest } from '../volume-restore/damaged-snapshot.ts';
 import { defaultScheduleView, lowerToDefault } from './default-schedule.ts';
@@ -59,21 +56,18 @@ import {
 } from '../repository/repository-spec.ts';
 import { findSnapshot } from '../volume-restore/restore-plan.ts';
 import { RestoreStarter } from '../volume-restore/begin-restore.ts';
-import type { VolumeParts } from '../../volumes/api/survey.ts';
 import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
 import { isSnapshotOf } from '../../store/tables/volumes.ts';
 import { missingBackupNote } from '../rules/lost-backup.ts';
+import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
+import { jobPartsOf } from '../repository/node-jobs.ts';
 
 const passwordBytes = 24;
 
-interface BackupControlParts extends SubmitParts {
-  readonly ca: CaParts;
+interface BackupControlParts extends ControlParts {
   readonly locationGuard?: LocationGuard;
   readonly calendar: Calendar;
-  readonly wallMs: () => number;
   /** This manager's node. Without it, the leader's node runs the jobs that belong to no home. */
-  readonly nodeId?: string;
-  readonly leaderNodeId: () => string;
 }
 
 /** The use cases of volume backups on one manager. */
@@ -82,13 +76,11 @@ export class BackupControl implements VolumeBackupApi {
   readonly #jobParts: NodeJobParts;
   readonly #restores: RestoreStarter;
 
-  constructor(parts: BackupControlParts, streams: StreamOpener & Pick<VolumeParts, 'channelTo'>) {
+  constructor(parts: BackupControlParts) {
     this.#parts = parts;
-    const { proposer, ca } = parts;
-    this.#jobParts = { proposer, streams, clock: ca.clock };
+    this.#jobParts = jobPartsOf(parts);
     this.#restores = new RestoreStarter({
       ...parts,
-      channelTo: (nodeId) => streams.channelTo(nodeId),
       ownNodeId: () => this.#ownNodeId,
       list: (node, name, signal) => this.#list(node, name, signal),
     });
@@ -120,7 +112,7 @@ export class BackupControl implements VolumeBackupApi {
     if (refused !== undefined) throw refused;
     const row = backupRepository(this.#view);
     const generated = ca.entropy.bytes(passwordBytes).toBase64().replaceAll(/[+/]/g, 'x');
-    const given = { stored: row?.spec, generated, calendar, nowMs: this.#nowMs };
+    const given = { stored: row?.spec, generated, calendar, nowMs: nowMsOf(this.#parts) };
     const wanted = repositorySpec(request, given);
     const isGenerated = row === undefined && request.Password === undefined;
     const check = (create: boolean): Promise<boolean> =>
@@ -262,10 +254,6 @@ export class BackupControl implements VolumeBackupApi {
 
   get #view(): StoreView {
     return this.#parts.proposer.view;
-  }
-
-  get #nowMs(): number {
-    return clusterNowMs(this.#view, this.#parts.wallMs());
   }
 
   get #ownNodeId(): string {

@@ -1,5 +1,4 @@
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { Wakeup } from '../../../common/run/wakeup.ts';
 import { BackupPass, type BackupResult, type BackUpVolumeJob } from '../../../proto/gen/backups.ts';
@@ -12,7 +11,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { distrustsParent } from '../rules/backup-checks.ts';
 import { backupMethod, extraDumpSeries, recordsFiles } from '../rules/backup-method.ts';
-import { retentionInForce, type BackupSource, type Taken } from '../rules/backups.ts';
+import { retentionInForce, storedText, type BackupSource, type Taken } from '../rules/backups.ts';
 import { awaitsLoad } from '../rules/dumps.ts';
 import {
   activeOperation,
@@ -36,7 +35,6 @@ import { whichVanished } from '../../volumes/rules/vanished.ts';
 import { activeStandby } from '../../standby/rules/pairs.ts';
 import { backUpPair, type Batch } from './standby-backups.ts';
 import { deadlines } from '../../deadlines.ts';
-import { storedUnsaved } from '../rules/unsaved-data.ts';
 
 type ExtraDump = Pick<NewSnapshots, 'extraDump'> & Pick<Taken, 'dumpError'>;
 
@@ -80,7 +78,7 @@ export class VolumeBackups {
       hasFiles: recordsFiles(snapshot),
       dumpError: result.dumpError,
       pause,
-      unsaved: storedUnsaved(result.unsaved),
+      unsaved: result.unsaved && storedText(result.unsaved),
       isManual,
     };
     if (result.extraDump !== undefined)
@@ -287,6 +285,6 @@ function commandJob(
 /** What to store of a backup's pause. Undefined if no container was paused. */
 function pauseOf(result: BackupResult): BackupPause | undefined {
   if (result.pausedMs === 0) return undefined;
-  const reason = result.pauseReason.slice(0, limits.taskTextLength).toWellFormed();
+  const reason = storedText(result.pauseReason);
   return newBackupPause({ durationMs: result.pausedMs, method: result.pauseMethod, reason });
 }

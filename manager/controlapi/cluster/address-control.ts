@@ -1,5 +1,4 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { formatIpv4, parseCidr, parseIpv4, subnetContains } from '../../../common/pure/net/ipv4.ts';
 import {
@@ -12,12 +11,7 @@ import { newFloatingAddress, type FloatingAddress } from '../../../proto/gen/spe
 import type { FloatingAddressInfo } from '../../../proto/http/addresses.ts';
 import type { AddressApi } from '../../../proto/ports/address-api.ts';
 import { addressChecksClient } from '../../../proto/rpc/floating.ts';
-import {
-  submitAnyway,
-  submitChange,
-  type Change,
-  type SubmitParts,
-} from '../../proposer/submit.ts';
+import { submitAnyway, submitChange, type Change } from '../../proposer/submit.ts';
 import { addressInfo, reasonsOf, whyAbsent } from '../../reports/problems/addresses.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import {
@@ -34,24 +28,19 @@ import { clusterSpecChange, requireCluster } from './cluster.ts';
 import { deadlines } from '../../deadlines.ts';
 import { hasAddress } from '../../specs/nodes/paths.ts';
 import { freshView } from '../fresh-view.ts';
+import type { ControlParts } from '../control-parts.ts';
 
 /** Each address costs every node one keepalived. */
 const addressesMax = 8;
 const routerIds = 255;
 const reservedRanges = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'];
 
-interface AddressParts extends SubmitParts {
-  readonly wallMs: () => number;
-}
-
 /** Adds, lists and removes floating addresses, on one manager. */
 export class AddressControl implements AddressApi {
-  readonly #parts: AddressParts;
-  readonly #channelTo: (nodeId: string) => RpcChannel;
+  readonly #parts: ControlParts;
 
-  constructor(parts: AddressParts, channelTo: (nodeId: string) => RpcChannel) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
-    this.#channelTo = channelTo;
   }
 
   async list({ signal }: RequestContext): Promise<readonly FloatingAddressInfo[]> {
@@ -117,7 +106,7 @@ export class AddressControl implements AddressApi {
   ): Promise<AddressCheck> {
     if (whyAbsent(node) !== '') return newAddressCheck({ obstacle: whyAbsent(node) });
     try {
-      return await addressChecksClient(this.#channelTo(node.id)).checkAddress(request, {
+      return await addressChecksClient(this.#parts.channelTo(node.id)).checkAddress(request, {
         signal,
         deadlineMs: deadlines.addressCheckMs,
       });
@@ -133,10 +122,9 @@ function admit(
   view: StoreView,
   { address, provider }: CheckAddressRequest,
 ): FloatingAddress | undefined {
-  const refusal = (text: string): ShoalError => invalid(text);
   const parsed = parseIpv4(address);
   if (parsed === undefined || formatIpv4(parsed) !== address)
-    throw refusal(
+    throw invalid(
       `${JSON.stringify(address)} is not an IPv4 address: give one without a prefix length, such as 192.168.1.50`,
     );
   const contains = (cidr = ''): boolean => {
@@ -144,17 +132,17 @@ function admit(
     return subnet !== undefined && subnetContains(subnet, parsed);
   };
   const range = reservedRanges.find((one) => contains(one));
-  if (range !== undefined) throw refusal(`${address} lies in the reserved range ${range}`);
+  if (range !== undefined) throw invalid(`${address} lies in the reserved range ${range}`);
   const owner = view
     .nodes()
     .find((node) => node.status.address === address || hasAddress(node, address));
   if (owner !== undefined)
-    throw refusal(
+    throw invalid(
       `${address} is an address of node ${nodeName(owner)}: give one that no machine has`,
     );
   const network = view.networks().find(({ allocation }) => contains(allocation?.subnet));
   if (network !== undefined)
-    throw refusal(`${address} lies in the subnet of network ${network.spec.name}`);
+    throw invalid(`${address} lies in the subnet of network ${network.spec.name}`);
   const known = floatingAddresses(view).find((one) => one.address === address);
   if (known === undefined) {
     const specs = view.services().map(({ current }) => current.spec);
@@ -162,14 +150,14 @@ function admit(
       hostModeAddresses(endpoint?.ports).includes(address),
     );
     if (bound !== undefined)
-      throw refusal(`service ${bound.name} has a port on ${address}, and ${hostModeRefusal}`);
+      throw invalid(`service ${bound.name} has a port on ${address}, and ${hostModeRefusal}`);
     if (floatingAddresses(view).length < addressesMax) return undefined;
-    throw refusal(`a cluster has at most ${addressesMax} floating addresses`);
+    throw invalid(`a cluster has at most ${addressesMax} floating addresses`);
   }
   if (known.onlyNodeIds.length > 0 && isRehearsal(view))
-    throw refusal(`${address} belongs to the original of this rehearsal`);
+    throw invalid(`${address} belongs to the original of this rehearsal`);
   if (known.provider === provider) return known;
-  throw refusal(
+  throw invalid(
     `${address} was added ${provider ? 'without' : 'with'} --provider: remove it first`,
   );
 }

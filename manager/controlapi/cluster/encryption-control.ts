@@ -6,27 +6,23 @@ import type { EncryptionApi, EncryptionWish } from '../../../proto/ports/encrypt
 import { obstacleOf, summarize } from '../../mesh/obstacles.ts';
 import { isTest, meshWrite, participants, turn } from '../../mesh/stages.ts';
 import { encryptionStatus } from '../../mesh/status.ts';
-import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { submitChange } from '../../proposer/submit.ts';
 import { meshOf } from '../../specs/nodes/mesh.ts';
-import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { StoreView } from '../../store/view.ts';
 import { requireCluster } from './cluster.ts';
-
-interface EncryptionParts extends SubmitParts {
-  readonly wallMs: () => number;
-}
+import { nowMsOf, type ControlParts } from '../control-parts.ts';
 
 /** Stores the wish to encrypt all traffic between nodes. `MeshDecider` carries it out. */
 export class EncryptionControl implements EncryptionApi {
-  readonly #parts: EncryptionParts;
+  readonly #parts: ControlParts;
 
-  constructor(parts: EncryptionParts) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
   }
 
   async status({ signal }: RequestContext): Promise<EncryptionStatus> {
     await this.#parts.proposer.barrier(signal);
-    return encryptionStatus(this.#parts.proposer.view, this.#nowMs());
+    return encryptionStatus(this.#parts.proposer.view, nowMsOf(this.#parts));
   }
 
   async turn(context: RequestContext, wish: EncryptionWish): Promise<EncryptionStatus> {
@@ -36,14 +32,10 @@ export class EncryptionControl implements EncryptionApi {
     if (!follows(mesh, wish) || mesh.failure !== '')
       await submitChange(this.#parts, context, (view) => {
         const reason = wish === 'on' ? 'encryption on' : 'encryption off';
-        const next = stateFor(view, wish, this.#nowMs());
+        const next = stateFor(view, wish, nowMsOf(this.#parts));
         return { ...meshWrite(requireCluster(view), reason, next), result: undefined };
       });
     return await this.status(context);
-  }
-
-  #nowMs(): number {
-    return clusterNowMs(this.#parts.proposer.view, this.#parts.wallMs());
   }
 }
 

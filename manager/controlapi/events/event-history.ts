@@ -25,8 +25,7 @@ export class EventHistory {
   #noted = 0;
 
   note(event: ClusterEvent): void {
-    const kept = this.#ofType.get(event.type) ?? [];
-    this.#ofType.set(event.type, kept);
+    const kept = this.#ofType.getOrInsert(event.type, []);
     kept.push({ number: this.#noted, event });
     this.#noted += 1;
     if (kept.length > maxEventMemory) kept.shift();

@@ -8,23 +8,19 @@ import { PinnedView } from '../../volumes/placement/pinned-view.ts';
 import { planRebalance } from '../../volumes/placement/rebalance-plan.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { CaParts } from '../cluster/ca-update.ts';
 import { drainedTasks, moveViews, rebalanceReport } from './move-views.ts';
 import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
-import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
+import { submitChange, type Change } from '../../proposer/submit.ts';
 import { freshView } from '../fresh-view.ts';
-
-interface MoveParts extends SubmitParts {
-  readonly ca: Pick<CaParts, 'clock'>;
-}
+import type { ControlParts } from '../control-parts.ts';
 
 /** The use cases of drains and rebalances on one manager. */
 export class MoveControl implements MoveApi {
-  readonly #parts: MoveParts;
+  readonly #parts: ControlParts;
   readonly #slicer: Slicer;
 
-  constructor(parts: MoveParts) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
     this.#slicer = new Slicer(parts.ca.clock);
   }

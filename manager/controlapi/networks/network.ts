@@ -41,7 +41,6 @@ export function findNetwork(view: StoreView, ref: string): NetworkRow {
       byName: (name) =>
         allNetworks(view).filter(({ spec }) => spec.name.toLowerCase() === name.toLowerCase()),
       all: () => view.networks(),
-      idOf: (row) => row.id,
     },
     ref,
   );

@@ -1,19 +1,18 @@
 // `network rm`. A stopped container keeps its address, so only its node knows whether it uses the network.
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import type { ClusterApi, RequestContext } from '../../../proto/ports/cluster-api.ts';
+import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
 import { attachmentReportsClient } from '../../../proto/rpc/attachments.ts';
 import { bareAddress } from '../../allocator/address-source.ts';
 import { deadlines } from '../../deadlines.ts';
-import { submitAnyway, type SubmitParts } from '../../proposer/submit.ts';
+import { submitAnyway } from '../../proposer/submit.ts';
 import type { AttachmentRow } from '../../store/tables/attachments.ts';
 import { findNetwork, removeNetworkChange } from './network.ts';
-
-type RemovalParts = SubmitParts & Pick<ClusterApi, 'channelTo'>;
+import type { ControlParts } from '../control-parts.ts';
 
 /** Removes a network. As in swarm mode, containers that do not run are no obstacle. */
 export async function removeNetwork(
-  parts: RemovalParts,
+  parts: ControlParts,
   context: RequestContext,
   ref: string,
 ): Promise<void> {
@@ -36,7 +35,7 @@ export async function removeNetwork(
 
 /** Those of a node's attachments whose container does not run. None if the node cannot tell. */
 async function askStopped(
-  { channelTo }: RemovalParts,
+  { channelTo }: ControlParts,
   { signal }: RequestContext,
   nodeId: string,
   rows: readonly AttachmentRow[],

@@ -1,4 +1,4 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { olderMachineId } from '../../../common/pure/cluster/machine-verdict.ts';
 import { newMachine, newNodeMachines } from '../../../proto/gen/objects.ts';
 import type { Machine, NodeMachines } from '../../../proto/gen/objects.ts';
@@ -41,14 +41,12 @@ function keptMachine(view: StoreView, node: NodeRow, ref: string): NodeMachines 
   const all = [current, ...others];
   const holder = ref === address ? current : findMachine(name, all, ref);
   if (holder !== current && hasJoinedAgain(view, node, holder))
-    throw new ShoalError(
-      'failedPrecondition',
+    throw refused(
       `the machine ${ref} has joined again as another node, so it cannot run node ${name}`,
     );
   // The other machine's Raft log lacks what this member has acknowledged.
   if (holder !== current && node.lifecycle.role === NodeRole.manager)
-    throw new ShoalError(
-      'failedPrecondition',
+    throw refused(
       `node ${name} is a manager, which cannot change machines: run "shoal node demote ${nodeRef(view, node)}" first, and promote it again afterwards`,
     );
   return newNodeMachines({ holder, refused: all.filter((one) => one !== holder) });

@@ -43,7 +43,6 @@ export function findNode(view: StoreView, ref: string): NodeRow {
         return rejoined === undefined ? named : [rejoined.current];
       },
       all: () => view.nodes(),
-      idOf: (row) => row.id,
     },
     ref,
   );

@@ -17,6 +17,7 @@ import type { SpecChange } from '../services/ports.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { whyPairPort } from '../../standby/rules/begin.ts';
 import { routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
 
 /** The parts of a change set that protect it against concurrent changes. */
 export type Guard = Pick<Change<unknown>, 'reads' | 'claims' | 'ops'>;
@@ -69,7 +70,7 @@ export function guardRoutePorts(view: StoreView, { id, before, after }: SpecChan
   const users = added.flatMap((port) => userOf(view, port, id) ?? []);
   const ingress = users.length < added.length ? ingressNetwork(view) : undefined;
   return {
-    reads: [...readSettings(view), ...users.map(readSpec)],
+    reads: [...readSettings(view), ...users.map((user) => readServiceSpec(user.id, user))],
     claims: requireFree(view, added, id),
     ops: ingress === undefined ? [] : touchNetwork(ingress),
   };
@@ -124,10 +125,6 @@ function readOpenings(view: StoreView): Read[] {
   const row = ingressNetwork(view);
   if (row === undefined) return [];
   return [readOf({ table: Table.networks, key: row.id, facet: Facet.network }, row.networkVersion)];
-}
-
-function readSpec({ id, current }: ServiceRow): Read {
-  return readOf({ table: Table.services, key: id, facet: Facet.spec }, current.version);
 }
 
 /** Finds another service whose route needs a port. */

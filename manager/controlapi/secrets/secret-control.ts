@@ -10,39 +10,37 @@ import {
   removeSecretChange,
   updateSecretChange,
 } from './secret.ts';
-import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { submitAnyway, submitChange } from '../../proposer/submit.ts';
 import { viewFor } from '../../access/scope/scoped-view.ts';
+import type { ControlParts } from '../control-parts.ts';
+import { freshView } from '../fresh-view.ts';
 
 /** Implements the API for secrets, or for configs, on a manager. */
 export class SecretControl implements SecretApi {
   readonly #kind: FileKind;
-  readonly #parts: SubmitParts;
-  readonly #newId: () => string;
+  readonly #parts: ControlParts;
 
-  constructor(kind: FileKind, parts: SubmitParts, newId: () => string) {
+  constructor(kind: FileKind, parts: ControlParts) {
     this.#kind = kind;
     this.#parts = parts;
-    this.#newId = newId;
   }
 
   create(context: RequestContext, input: SecretInput): Promise<string> {
-    const id = this.#newId();
+    const id = this.#parts.newServiceId();
     return submitChange(this.#parts, context, (view) =>
       createSecretChange(view, this.#kind, id, input),
     );
   }
 
   async list(context: RequestContext, filters: Filters): Promise<RowList<SecretView>> {
-    const { proposer } = this.#parts;
-    await proposer.barrier(context.signal);
-    const rows = filterSecrets(viewFor(proposer.view, context), this.#kind, filters);
+    const view = await freshView(this.#parts, context);
+    const rows = filterSecrets(viewFor(view, context), this.#kind, filters);
     return new ViewList(rows, (row) => this.#viewOf(row));
   }
 
   async get(context: RequestContext, ref: string): Promise<SecretView> {
-    const { proposer } = this.#parts;
-    await proposer.barrier(context.signal);
-    return this.#viewOf(findSecret(viewFor(proposer.view, context), this.#kind, ref));
+    const view = await freshView(this.#parts, context);
+    return this.#viewOf(findSecret(viewFor(view, context), this.#kind, ref));
   }
 
   update(context: RequestContext, ref: string, version: number, input: SecretInput): Promise<void> {

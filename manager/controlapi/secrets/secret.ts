@@ -39,7 +39,6 @@ export function findSecret(view: StoreView, kind: FileKind, ref: string): Secret
       byId: (id) => view.row(table, id),
       byName: (name) => view.named(table, name),
       all: () => view.rows(table),
-      idOf: (row) => row.id,
     },
     ref,
   );

@@ -1,5 +1,5 @@
 // A service that is exclusive by default gives its further replicas separate copies, which forks the data that it has.
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { refused, type ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -33,8 +33,7 @@ export function forkError(view: StoreView, spec: ServiceSpec, { id }: VolumeRow)
     .map((mount) => databaseIn(view, spec, mount))
     .find(Boolean);
   const danger = database ? `, although two writers can destroy ${database} data` : '';
-  return new ShoalError(
-    'failedPrecondition',
+  return refused(
     `${describeVolume(id)} has data that further replicas would not see. To give each node its own copy, run ${command('per-node')}. To run all replicas on this data${danger}, run ${command('shared')}`,
   );
 }

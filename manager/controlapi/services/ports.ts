@@ -1,11 +1,11 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { asId } from '../../../common/pure/ids.ts';
-import type { ServiceId } from '../../../common/pure/ids.ts';
+import { asId, type ServiceId } from '../../../common/pure/ids.ts';
 import type { Claim } from '../../../proto/gen/changeset.ts';
-import { PortProtocol, portProtocolName, PublishMode } from '../../../proto/gen/specs.ts';
+import { portProtocolName, PublishMode } from '../../../proto/gen/specs.ts';
 import type { PortConfig, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { giveBack, take } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
+import { portSpace } from '../../allocator/spaces.ts';
 
 /**
  * Returns the ports with an explicit published port number. The allocator claims dynamically
@@ -39,11 +39,11 @@ export function portClaims(view: StoreView, { id, before, after }: SpecChange): 
   const wanted = namedPorts(after, PublishMode.ingress);
   const dropped = before === undefined ? [] : namedPorts(before, PublishMode.ingress);
   return [
-    ...wanted.map((port) => take(portSpace(port), portKey(port), id)),
+    ...wanted.map((port) => take(portSpace(port.protocol), portKey(port), id)),
     ...dropped
       .filter((port) => !wanted.some((other) => isSamePort(port, other)))
-      .filter((port) => view.claimOwner(portSpace(port), portKey(port)) === id)
-      .map((port) => giveBack(portSpace(port), portKey(port), id)),
+      .filter((port) => view.claimOwner(portSpace(port.protocol), portKey(port)) === id)
+      .map((port) => giveBack(portSpace(port.protocol), portKey(port), id)),
   ];
 }
 
@@ -58,7 +58,7 @@ export function portClaims(view: StoreView, { id, before, after }: SpecChange): 
 export function checkPortsFree(view: StoreView, spec: ServiceSpec, id: ServiceId): void {
   for (const port of spec.endpoint?.ports ?? []) {
     if (port.publishedPort === 0) continue;
-    const owner = view.claimOwner(portSpace(port), portKey(port));
+    const owner = view.claimOwner(portSpace(port.protocol), portKey(port));
     if (owner === undefined || owner === id) continue;
     throw portConflict(view, port, { id: asId<'service'>(owner), mode: 'ingress' });
   }
@@ -96,15 +96,4 @@ export function isSamePort(left: PortConfig, right: PortConfig): boolean {
 
 function portKey(port: PortConfig): string {
   return String(port.publishedPort);
-}
-
-function portSpace(port: PortConfig): string {
-  switch (port.protocol) {
-    case PortProtocol.udp:
-      return 'port/udp';
-    case PortProtocol.sctp:
-      return 'port/sctp';
-    case PortProtocol.tcp:
-      return 'port/tcp';
-  }
 }

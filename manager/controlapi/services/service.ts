@@ -1,6 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { asId } from '../../../common/pure/ids.ts';
-import type { ServiceId } from '../../../common/pure/ids.ts';
+import { asId, type ServiceId } from '../../../common/pure/ids.ts';
 import type { Filters } from '../../../proto/ports/cluster-api.ts';
 import { Facet, newService, Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -36,7 +35,6 @@ export function findService(view: StoreView, ref: string): ServiceRow {
         return row === undefined ? [] : [row];
       },
       all: () => view.services(),
-      idOf: (row) => row.id,
     },
     ref,
   );
@@ -101,16 +99,7 @@ export function filterServices(view: StoreView, filters: Filters): ServiceRow[] 
     );
 }
 
-function modeName(spec: ServiceSpec): string {
-  switch (spec.mode?.mode?.kind) {
-    case 'global':
-      return 'global';
-    case 'replicatedJob':
-      return 'replicated-job';
-    case 'globalJob':
-      return 'global-job';
-    case 'replicated':
-    case undefined:
-      return 'replicated';
-  }
+/** The mode as Docker's filters spell it, such as `replicated-job`. */
+export function modeName({ mode }: ServiceSpec): string {
+  return (mode?.mode?.kind ?? 'replicated').replace('Job', '-job');
 }

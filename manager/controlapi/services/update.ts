@@ -8,7 +8,7 @@ import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { requestedRollback, silentStatus } from '../../orchestrator/update/update-status.ts';
 import { withOwnGuards } from '../../specs/routes/kept-guards.ts';
 import { previousRevision } from '../../specs/services/previous-revision.ts';
-import { deleteFacetOp, putOp, readOf } from '../../store/ops.ts';
+import { deleteFacetOp, putOp, readOf, type FacetKey } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { putJob, readJob } from '../../orchestrator/job/runs.ts';
 import { jobAfterDeploy } from './job.ts';
@@ -49,11 +49,7 @@ export function previousSpec(row: ServiceRow): ServiceSpec {
   });
 }
 
-function lifecycleOf(row: ServiceRow): {
-  readonly table: Table;
-  readonly key: string;
-  readonly facet: Facet;
-} {
+function lifecycleOf(row: ServiceRow): FacetKey {
   return { table: Table.services, key: row.id, facet: Facet.lifecycle };
 }
 

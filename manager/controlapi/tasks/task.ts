@@ -1,5 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { asId, type ServiceId } from '../../../common/pure/ids.ts';
+import { asId } from '../../../common/pure/ids.ts';
 import type { Filters } from '../../../proto/ports/cluster-api.ts';
 import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import { Freshness } from '../../orchestrator/slot/freshness.ts';
@@ -31,7 +31,6 @@ export function findTask(view: StoreView, ref: string): TaskRow {
       byId: (id) => view.task(asId<'task'>(id)),
       byName: (name) => namedTasks(view, name),
       all: () => view.tasks(),
-      idOf: (row) => row.id,
     },
     ref,
   );
@@ -82,13 +81,8 @@ function* candidates(view: StoreView, filters: Filters): Iterable<TaskRow> {
     yield* view.tasks();
     return;
   }
-  const seen = new Set<string>();
-  for (const ref of refs) {
-    const { id } = findService(view, ref);
-    if (seen.has(id)) continue;
-    seen.add(id);
-    yield* view.tasksOfService(id);
-  }
+  const ids = new Set(refs.map((ref) => findService(view, ref).id));
+  for (const id of ids) yield* view.tasksOfService(id);
 }
 
 function matches(task: TaskRow, filters: Filters, upToDate: UpToDate): boolean {
@@ -108,7 +102,7 @@ function matches(task: TaskRow, filters: Filters, upToDate: UpToDate): boolean {
  */
 class UpToDate {
   readonly #view: StoreView;
-  readonly #known = new Map<string, Freshness | undefined>();
+  readonly #known = new Map<string, Freshness>();
 
   constructor(view: StoreView) {
     this.#view = view;
@@ -118,16 +112,9 @@ class UpToDate {
     const service = this.#view.service(task.serviceId);
     // A run of a cron job outlasts an update of the spec, and clients wait for the newest run.
     if (service?.job !== undefined) return task.jobIteration === latestRun(service)?.iteration;
-    const freshness = this.#of(task.serviceId);
-    return freshness !== undefined && !freshness.isStale(task);
-  }
-
-  #of(id: ServiceId): Freshness | undefined {
-    if (this.#known.has(id)) return this.#known.get(id);
-    const service = this.#view.service(id);
-    const freshness = service === undefined ? undefined : new Freshness(this.#view, service);
-    this.#known.set(id, freshness);
-    return freshness;
+    if (service === undefined) return false;
+    const newFreshness = (): Freshness => new Freshness(this.#view, service);
+    return !this.#known.getOrInsertComputed(service.id, newFreshness).isStale(task);
   }
 }
 

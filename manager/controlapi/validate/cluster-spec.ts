@@ -4,8 +4,7 @@ import {
   rotateLogsLabel,
   apiLabel,
 } from '../../../common/pure/labels/labels.ts';
-import { encodeClusterSpec } from '../../../proto/gen/specs.ts';
-import type { ClusterSpec } from '../../../proto/gen/specs.ts';
+import { encodeClusterSpec, type ClusterSpec } from '../../../proto/gen/specs.ts';
 import { refuse } from './refuse.ts';
 import { checkSpecSize } from './spec-size.ts';
 

@@ -1,5 +1,6 @@
 import { isTmpfsOption } from '../../../common/pure/docker/tmpfs-options.ts';
 import { MountType, type Mount } from '../../../proto/gen/specs.ts';
+import { cleanTarget } from '../../../common/pure/stacks/tree-mounts.ts';
 
 const propagations = ['', 'private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'];
 
@@ -19,7 +20,7 @@ export function* mountProblems(
     const problem = targetProblem(mount, target) ?? sourceProblem(mount, known(mount.source));
     if (problem !== undefined) yield `invalid mount ${JSON.stringify(mount.target)}: ${problem}`;
     if (target === undefined) continue;
-    const path = `/${segmentsOf(target).join('/')}`;
+    const path = cleanTarget(target);
     if (paths.has(path)) yield `duplicate mount point: ${path}`;
     paths.add(path);
   }
@@ -27,7 +28,7 @@ export function* mountProblems(
 
 function targetProblem(mount: Mount, target: string | undefined): string | undefined {
   if (isRelative(mount.target, target)) return 'the target must be an absolute path';
-  if (target !== undefined && segmentsOf(target).length === 0) return 'the target cannot be "/"';
+  if (target !== undefined && cleanTarget(target) === '/') return 'the target cannot be "/"';
   return undefined;
 }
 
@@ -61,7 +62,7 @@ function volumeProblem(mount: Mount, name: string | undefined): string | undefin
     return `${JSON.stringify(name)} is not a valid volume name; for a path of the host use type=bind`;
   if (mount.volumeSubpath === '') return undefined;
   if (name === '') return 'a volume with a subpath must have a name';
-  const leaves = segmentsOf(`/volume\0/${mount.volumeSubpath}`)[0] !== 'volume\0';
+  const leaves = cleanTarget(`/volume\0/${mount.volumeSubpath}`).split('/')[1] !== 'volume\0';
   return mount.volumeSubpath.startsWith('/') || leaves
     ? 'the subpath must be a relative path within the volume'
     : undefined;
@@ -74,13 +75,4 @@ function volumeProblem(mount: Mount, name: string | undefined): string | undefin
 function isRelative(template: string, path: string | undefined): boolean {
   if (path !== undefined) return !/^[/\\]/.test(path);
   return !/^(?:[/\\]|\s*\{\{)/.test(template);
-}
-
-function segmentsOf(path: string): readonly string[] {
-  const segments: string[] = [];
-  for (const segment of path.split('/')) {
-    if (segment === '..') segments.pop();
-    else if (segment !== '' && segment !== '.') segments.push(segment);
-  }
-  return segments;
 }

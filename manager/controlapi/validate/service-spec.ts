@@ -6,17 +6,15 @@ import {
   EndpointMode,
   PortProtocol,
   PublishMode,
-} from '../../../proto/gen/specs.ts';
-import type {
-  ContainerSpec,
-  EndpointSpec,
-  HealthConfig,
-  PortConfig,
-  ResourceLimits,
-  RestartPolicy,
-  ServiceSpec,
-  TaskSpec,
-  UpdateConfig,
+  type ContainerSpec,
+  type EndpointSpec,
+  type HealthConfig,
+  type PortConfig,
+  type ResourceLimits,
+  type RestartPolicy,
+  type ServiceSpec,
+  type TaskSpec,
+  type UpdateConfig,
 } from '../../../proto/gen/specs.ts';
 import { notSupportedYet } from '../../../proto/http/unsupported.ts';
 import { parseConstraint } from '../../specs/nodes/constraint.ts';

@@ -1,5 +1,4 @@
-import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import { asId, type NodeId } from '../../../common/pure/ids.ts';
+import type { NodeId } from '../../../common/pure/ids.ts';
 import { digestOf, registryOf } from '../../../common/pure/images/image-reference.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { newReadOriginRequest, type RegistryImage } from '../../../proto/gen/images.ts';
@@ -13,8 +12,8 @@ import {
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
-import { type Subscribe, wakeOn } from '../../leader/jobs.ts';
-import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
+import { wakeOn } from '../../leader/jobs.ts';
+import { LeaderWriter, type LeaderJobParts, type Write } from '../../leader/leader-writer.ts';
 import { isMember, partsOf } from '../../stacks/rules/stack.ts';
 import { deployedStack } from '../../stacks/rules/deployed.ts';
 import { fetchRequestOf, imageOf } from '../rules/image-fetch.ts';
@@ -26,6 +25,7 @@ import type { StoreView } from '../../store/view.ts';
 import { neededSpecs } from '../pushed/needed-images.ts';
 import { choosePin } from './pin-choice.ts';
 import { unlessFailed } from '../unless-failed.ts';
+import type { NodeChannels } from '../../leader/node-step.ts';
 
 const pollMs = 2000;
 /** The wait after a failed attempt doubles up to this. */
@@ -37,10 +37,8 @@ const deletionsMax = 200;
 /** The reason of the change sets that the timeline leaves out. */
 const upkeepReason = 'image pin upkeep';
 
-interface PinnerParts extends LeaderWriterParts {
+interface PinnerParts extends LeaderJobParts, NodeChannels {
   readonly nodeId: NodeId;
-  readonly subscribe: Subscribe;
-  readonly channelTo: (nodeId: NodeId) => RpcChannel;
 }
 
 /** The leader's job that pins the images which a release has left without a digest, or stores why it cannot. */
@@ -109,17 +107,15 @@ export class ImagePinner {
     tasks: readonly TaskRow[],
     signal: AbortSignal,
   ): ReturnType<typeof choosePin> {
-    const {
-      proposer: { view },
-      channelTo,
-    } = this.#parts;
+    const { proposer, channelTo } = this.#parts;
     const options = { signal, deadlineMs: deadlines.imagePinMs };
     const origins = [];
     for (const { nodeId, containerId } of tasks) {
       const request = newReadOriginRequest({ image: imageOf(spec), containerId });
-      origins.push(await imageOriginsClient(channelTo(asId(nodeId))).readOrigin(request, options));
+      origins.push(await imageOriginsClient(channelTo(nodeId)).readOrigin(request, options));
     }
-    return await choosePin(origins, view.nodes(), (suffix) => this.#lookUp(spec, suffix, signal));
+    const nodes = proposer.view.nodes();
+    return await choosePin(origins, nodes, (suffix) => this.#lookUp(spec, suffix, signal));
   }
 
   /** Asks through this manager's engine: where managers cannot reach the registry, `--pull` could never replace a pin. */
@@ -142,10 +138,7 @@ export class ImagePinner {
     if (found === undefined && clock.nowMs() >= slowAtMs)
       this.#silent.add(registryOf(request.image));
     if (found)
-      this.#answers.set(
-        spec,
-        new Map(this.#answers.get(spec)).set(suffix, { found, atMs: clock.nowMs() }),
-      );
+      this.#answers.getOrInsert(spec, new Map()).set(suffix, { found, atMs: clock.nowMs() });
     return found;
   }
 }

@@ -1,6 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
-import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { digestOf } from '../../../common/pure/images/image-reference.ts';
@@ -16,6 +15,7 @@ import type { StoreView } from '../../store/view.ts';
 import { planArchives, type NodeInventory } from './archive-plan.ts';
 import { MissedDrops } from './missed-drops.ts';
 import { holdersOf } from './pushed-image.ts';
+import type { NodeChannels } from '../../leader/node-step.ts';
 
 /** The time between passes: while archives are being written, otherwise, and in a cluster without pushed images. */
 const busyMs = 3000;
@@ -28,10 +28,9 @@ const parallelCalls = 32;
 
 const watched = [Table.services, Table.releaseParts, Table.pushedImages, Table.nodes];
 
-interface ArchiveJobParts {
+interface ArchiveJobParts extends NodeChannels {
   readonly proposer: Pick<ProposerPort, 'view' | 'barrier'>;
   readonly subscribe: Subscribe;
-  readonly channelTo: (nodeId: NodeId) => RpcChannel;
   readonly clock: Clock;
   readonly log: Log;
 }

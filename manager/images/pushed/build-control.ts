@@ -11,15 +11,16 @@ import type {
   PlatformQuery,
 } from '../../../proto/http/builds.ts';
 import type { BuildApi } from '../../../proto/ports/build-api.ts';
-import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';
-import { type Change, submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { type Change, submitChange } from '../../proposer/submit.ts';
 import { checkStackName } from '../../stacks/rules/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { pushedVersion, versionsFor } from '../../controlapi/services/image.ts';
 import { buildPlatform } from './build-platform.ts';
 import { pushedFor } from './push-rights.ts';
 import { holdersOf, pushChange } from './pushed-image.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
+import { freshView } from '../../controlapi/fresh-view.ts';
 
 /** Time for a node to confirm its copy. */
 const confirmMs = 5000;
@@ -28,12 +29,10 @@ const maxUsers = 200;
 
 /** Finds pushed images by the key of their build. No response has a key, because it is a hash over the build's arguments. */
 export class BuildControl implements BuildApi {
-  readonly #parts: SubmitParts;
-  readonly #nodes: Pick<ClusterApi, 'channelTo'>;
+  readonly #parts: ControlParts;
 
-  constructor(parts: SubmitParts, nodes: Pick<ClusterApi, 'channelTo'>) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
-    this.#nodes = nodes;
   }
 
   async platform(
@@ -90,7 +89,7 @@ export class BuildControl implements BuildApi {
     const confirmed = new AbortController();
     const options = { signal: AbortSignal.any([outer, confirmed.signal]), deadlineMs: confirmMs };
     const ask = async (nodeId: string): Promise<void> => {
-      const client = nodeImagesClient(this.#nodes.channelTo(nodeId));
+      const client = nodeImagesClient(this.#parts.channelTo(nodeId));
       try {
         const reference = keeperTag(imageId);
         await client.describeImage(newDescribeImageRequest({ reference }), options);
@@ -110,8 +109,7 @@ export class BuildControl implements BuildApi {
 
   async #viewFor(stack: string, signal: AbortSignal): Promise<StoreView> {
     checkStackName(stack);
-    await this.#parts.proposer.barrier(signal);
-    return this.#parts.proposer.view;
+    return await freshView(this.#parts, { signal });
   }
 }
 

@@ -1,6 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
-import type { Clock } from '../../../common/ports/clock.ts';
 import type {
   ImageApi,
   ImageUpload,
@@ -8,13 +7,11 @@ import type {
   Push,
   PushRequest,
 } from '../../../proto/ports/image-api.ts';
-import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
-import type { StreamOpener } from '../../../common/ports/streams.ts';
+import type { ServerCall } from '../../../common/ports/rpc.ts';
 import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf, keeperTag } from '../../../common/pure/images/image-reference.ts';
 import {
   newDescribeImageRequest,
-  newDropImageRequest,
   newFindImageResponse,
   newFindTagResponse,
   type ImageList,
@@ -36,12 +33,12 @@ import {
   ask,
   askForNeed,
   copyImage,
+  dropUnused,
   fetchOn,
   obstacleOf,
   platformOf,
   platformText,
   sendArchive,
-  type FetchParts,
   type LayerQuestion,
 } from './image-copies.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
@@ -57,7 +54,7 @@ import {
 import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import { pushedVersion } from '../../controlapi/services/image.ts';
 import { nodesWithImage } from '../../stacks/plan/local-images.ts';
-import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { submitAnyway, submitChange } from '../../proposer/submit.ts';
 import { isImageReference } from '../../controlapi/validate/image-reference.ts';
 import { BuildControl } from './build-control.ts';
 import { listImages } from './image-list.ts';
@@ -70,35 +67,25 @@ import { freshView } from '../../controlapi/fresh-view.ts';
 import { copyEarly } from './early-copies.ts';
 import { earlierImage } from './earlier-image.ts';
 import { digestsOf } from '../../../common/run/image-archive/layer-transfer.ts';
+import { nodesOf, type ControlParts } from '../../controlapi/control-parts.ts';
+import { jobPartsOf } from '../../backups/repository/node-jobs.ts';
 
 /** How long the result of a search for a tag is reused, and how many searches may start in that time. */
 const tagSearchMs = 10_000;
 const maxTagSearches = 16;
 
-interface ImageParts extends SubmitParts {
-  readonly ca: { readonly clock: Clock };
-  readonly newServiceId: () => string;
-  readonly wallMs: () => number;
-}
-
-interface Nodes extends StreamOpener {
-  channelTo(nodeId: string): RpcChannel;
-}
-
 /** The use cases of pushed images on one manager, and the directory in which nodes look them up. */
 export class ImageControl implements ImageApi, ImageDirectoryServer {
   readonly builds: BuildControl;
-  readonly #parts: ImageParts;
-  readonly #nodes: Nodes;
+  readonly #parts: ControlParts;
   readonly #searches = new Map<
     string,
     { readonly atMs: number; readonly holders: Promise<readonly string[]> }
   >();
 
-  constructor(parts: ImageParts, nodes: Nodes) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
-    this.#nodes = nodes;
-    this.builds = new BuildControl(parts, nodes);
+    this.builds = new BuildControl(parts);
   }
 
   async push(context: RequestContext, request: PushRequest): Promise<Push> {
@@ -121,7 +108,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
       const image = `${canonicalTag(request.image)}@${imageId}`;
       const copy = { image, platform, sourceId, nodes: this.#parts.proposer.view.nodes() };
       if (!request.copies)
-        void copyEarly(this.#nodes, copy, AbortSignal.any([signal, ended.signal]));
+        void copyEarly(this.#parts, copy, AbortSignal.any([signal, ended.signal]));
     };
     async function* untilEnded({ progress }: Push): AsyncGenerator<PushProgress> {
       using _ = { [Symbol.dispose]: (): void => ended.abort() };
@@ -151,7 +138,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
 
   async findLayers(context: RequestContext, search: LayerSearch): Promise<MissingLayers> {
     const need = await askForNeed(
-      this.#nodes,
+      this.#parts,
       await this.#question(context, search),
       context.signal,
     );
@@ -164,7 +151,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     Wanted: readonly string[],
   ): Promise<AsyncIterable<Uint8Array>> {
     return await ask(
-      this.#nodes,
+      this.#parts,
       { ...(await this.#question(context, search)), Wanted: digestsOf(Wanted) },
       context.signal,
     );
@@ -189,7 +176,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     const view = await freshView(this.#parts, context);
     const allowed = layerRights(view, context, { stack, tag: checkedTag(request.image) });
     const rights = request.isLayered ? { ...allowed, IsStaged: isStaged } : undefined;
-    await sendArchive(this.#nodes, { nodeId, imageId, archive, rights, stored }, context.signal);
+    await sendArchive(this.#parts, { nodeId, imageId, archive, rights, stored }, context.signal);
   }
 
   async #push(context: RequestContext, request: PushRequest): Promise<Push> {
@@ -221,11 +208,11 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     const old = await submitChange(this.#parts, context, (now) => pushChange(now, pushed));
     const pinned = `${tag}@${imageId}`;
     // The source serves the image from now on.
-    await fetchOn(this.#steps, { nodeId: source.id, image: pinned }, signal);
+    await fetchOn(jobPartsOf(this.#parts), { nodeId: source.id, image: pinned }, signal);
     await this.#drop(old, signal);
     const others = view.nodes().filter(({ id }) => id !== source.id);
     const plan = { image: pinned, platform, source, others, copies };
-    return { tag, imageId, progress: copyImage(this.#steps, plan, signal) };
+    return { tag, imageId, progress: copyImage(jobPartsOf(this.#parts), plan, signal) };
   }
 
   async list(context: RequestContext, stack?: string): Promise<readonly ListedImage[]> {
@@ -285,20 +272,17 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
 
   async selectUnused(list: ImageList, call: ServerCall): Promise<ImageList> {
     const query = { nodeId: call.peer.nodeId, wallMs: this.#parts.wallMs(), signal: call.signal };
-    return selectSurplus({ ...query, view: await this.#viewFor(call), nodes: this.#nodes }, list);
+    return selectSurplus({ ...query, view: await this.#viewFor(call), nodes: this.#parts }, list);
   }
 
   /** Every task of a service fails the same pull, so the callers share a search. */
   async findTag({ tag }: FindTagRequest, { peer, signal }: ServerCall): Promise<FindTagResponse> {
-    const {
-      proposer: { view },
-      ca: { clock },
-    } = this.#parts;
+    const nodes = nodesOf(this.#parts, { signal });
+    const { view, clock } = nodes;
     if (view.node(peer.nodeId) === undefined || !isImageReference(tag)) return newFindTagResponse();
     for (const [key, { atMs }] of this.#searches)
       if (clock.nowMs() - atMs >= tagSearchMs) this.#searches.delete(key);
     if (!this.#searches.has(tag) && this.#searches.size < maxTagSearches) {
-      const nodes = { view, clock, signal, channelTo: (id: string) => this.#nodes.channelTo(id) };
       const holders = nodesWithImage(nodes, view.nodes().filter(isReporting), tag).catch(
         (error: unknown) => {
           if (!signal.aborted) throw error;
@@ -311,10 +295,6 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     return newFindTagResponse({ hostname });
   }
 
-  get #steps(): FetchParts {
-    return { proposer: this.#parts.proposer, clock: this.#parts.ca.clock, streams: this.#nodes };
-  }
-
   async #describe(
     node: NodeRow,
     { tag, reference }: { readonly tag: string; readonly reference: string },
@@ -325,10 +305,10 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     if (obstacleOf(node) !== '' && !nodeIs(node, 'suspect'))
       throw new ShoalError('unavailable', failure(obstacleOf(node)));
     try {
-      const client = nodeImagesClient(this.#nodes.channelTo(node.id));
+      const client = nodeImagesClient(this.#parts.channelTo(node.id));
       const request = newDescribeImageRequest({ reference, forPush: true });
       const step = { ...repeatable, nodes: [{ nodeId: node.id }], signal };
-      return await runStep(this.#steps, step, () =>
+      return await runStep(jobPartsOf(this.#parts), step, () =>
         client.describeImage(request, { signal, deadlineMs: deadlines.imageReadMs }),
       );
     } catch (cause) {
@@ -342,15 +322,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
 
   /** Removes the copies of images that no tag has any more. `MissedDrops` covers a node that does not respond. */
   async #drop(ids: readonly string[], signal: AbortSignal): Promise<void> {
-    const { view } = this.#parts.proposer;
-    const unused = ids.filter((imageId) => versionsWithId(view, imageId).length === 0);
-    const dropOn = async ({ id }: NodeRow): Promise<void> => {
-      const client = nodeImagesClient(this.#nodes.channelTo(id));
-      for (const imageId of unused)
-        await client.dropImage(newDropImageRequest({ imageId }), { signal });
-    };
-    const nodes = view.nodes().filter((node) => obstacleOf(node) === '');
-    await Promise.allSettled(nodes.map(dropOn));
+    await dropUnused(nodesOf(this.#parts, { signal }), ids);
   }
 
   /** A certificate may outlive its node's membership. */

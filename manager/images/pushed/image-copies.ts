@@ -14,9 +14,12 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { EarlierImage } from './earlier-image.ts';
 import type { LayerRights } from './push-rights.ts';
 import { holderOf } from './pushed-image.ts';
-import { runStep, type StepParts } from '../../leader/node-step.ts';
+import { runStep, type NodeAccess, type StepParts } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
+import { nodeImagesClient } from '../../../proto/rpc/images.ts';
+import { newDropImageRequest } from '../../../proto/gen/images.ts';
 
 /** Nodes that one push copies to at the same time. */
 export const maxPushFanOut = 4;
@@ -188,4 +191,19 @@ export async function ask(
     for (let bytes = await stream.read(); bytes; bytes = await stream.read()) yield bytes;
   }
   return answer();
+}
+
+/** Deletes those images that no tag names any more from the nodes that can be asked. */
+export async function dropUnused(
+  { view, channelTo, signal }: NodeAccess,
+  ids: readonly string[],
+): Promise<void> {
+  const unused = ids.filter((imageId) => versionsWithId(view, imageId).length === 0);
+  const dropOn = async ({ id }: NodeRow): Promise<void> => {
+    const client = nodeImagesClient(channelTo(id));
+    for (const imageId of unused)
+      await client.dropImage(newDropImageRequest({ imageId }), { signal });
+  };
+  const nodes = view.nodes().filter((node) => obstacleOf(node) === '');
+  await Promise.allSettled(nodes.map(dropOn));
 }

@@ -19,10 +19,8 @@ export class MissedDrops {
   note(view: StoreView): void {
     for (const { spec } of view.rows(Table.pushedImages)) {
       for (const { imageId, holders } of spec.versions) {
-        for (const nodeId of holders) {
-          const copies = this.#copies.get(nodeId) ?? new Map<string, number>();
-          this.#copies.set(nodeId, copies.set(imageId, Infinity));
-        }
+        for (const nodeId of holders)
+          this.#copies.getOrInsert(nodeId, new Map()).set(imageId, Infinity);
       }
     }
     for (const nodeId of this.#copies.keys())

@@ -1,7 +1,6 @@
 // Decides which of its images a node may remove to free disk space.
 import { crc32 } from 'node:zlib';
 
-import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { digestOf, keeperTag } from '../../../common/pure/images/image-reference.ts';
 import { imageUseTest } from '../../../common/pure/images/image-use.ts';
 import type { ImageList, NamedImage } from '../../../proto/gen/images.ts';
@@ -16,6 +15,7 @@ import { isLive, isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { platformOf } from './image-copies.ts';
 import { neededImages, serviceSpecs } from './needed-images.ts';
+import type { NodeChannels } from '../../leader/node-step.ts';
 
 /** While a pushed image waits for its first release, all its copies stay for an hour, and one for a day. */
 const hourMs = 3_600_000;
@@ -28,7 +28,7 @@ interface Query {
   readonly view: StoreView;
   readonly nodeId: string;
   readonly wallMs: number;
-  readonly nodes: { channelTo(nodeId: string): RpcChannel };
+  readonly nodes: NodeChannels;
   readonly signal: AbortSignal;
 }
 

@@ -11,7 +11,6 @@ import { databaseAtPath, serverOfImage } from '../../../common/pure/volumes/data
 import type { ImageBuild } from '../../../proto/gen/images.ts';
 import type { SeenImage } from '../../../proto/gen/objects.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
-import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { imageFetchesClient, imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
 import { dataOfSpec } from '../../stacks/data/rules/data-record.ts';
@@ -27,15 +26,11 @@ import { seenDatabases } from '../../volumes/rules/databases/seen-databases.ts';
 import { unlessFailed } from '../unless-failed.ts';
 import type { Move } from './plan-update.ts';
 import { withSteps } from '../../stacks/plan/versions.ts';
-
-type Nodes = Pick<ClusterApi, 'channelTo'> & {
-  readonly view: StoreView;
-  readonly signal: AbortSignal;
-};
+import type { NodeAccess } from '../../leader/node-step.ts';
 
 /** Undefined if no node says. */
 export async function runningBuild(
-  nodes: Nodes,
+  nodes: NodeAccess,
   { row }: TagMember,
   task: TaskRow | undefined = sampleTasks(nodes.view, row)[0],
 ): Promise<ImageBuild | undefined> {
@@ -53,7 +48,7 @@ export async function runningBuild(
 
 /** Pulls the image to the task's node. @throws ShoalError */
 async function nextBuild(
-  nodes: Nodes,
+  nodes: NodeAccess,
   task: TaskRow,
   { group, digest }: Move,
   deadlineMs: number,
@@ -70,7 +65,7 @@ async function nextBuild(
 
 /** Returns the new image's fingerprint, and whether the tag has changed only for platforms on which the services do not run. @throws ShoalError if the pull fails */
 export async function compareBuilds(
-  nodes: Nodes,
+  nodes: NodeAccess,
   move: Move,
 ): Promise<Partial<Pick<SeenImage, 'fingerprint' | 'sameAs'>>> {
   const samples = move.group.members.flatMap((member) =>
@@ -97,7 +92,7 @@ interface ServiceStep {
 
 /** Adds the known steps to the plan of an update. The release compares the versions again once it has the images. */
 export async function withVersionSteps(
-  nodes: Nodes,
+  nodes: NodeAccess,
   plan: StackPlan,
   moves: readonly Move[],
 ): Promise<StackPlan> {
@@ -111,7 +106,7 @@ export async function withVersionSteps(
 }
 
 /** No person has chosen a schedule's image, so it also stops at a version that it cannot tell. */
-export async function whyOneWay(nodes: Nodes, move: Move): Promise<string | undefined> {
+export async function whyOneWay(nodes: NodeAccess, move: Move): Promise<string | undefined> {
   const [first] = await stepsOf(nodes, move, deadlines.imageFetchMs);
   if (!first) return undefined;
   const { name, database, step } = first;
@@ -120,7 +115,11 @@ export async function whyOneWay(nodes: Nodes, move: Move): Promise<string | unde
     : (whyForbidden(step) ?? stepText(name, step));
 }
 
-async function stepsOf(nodes: Nodes, move: Move, pullMs: number): Promise<readonly ServiceStep[]> {
+async function stepsOf(
+  nodes: NodeAccess,
+  move: Move,
+  pullMs: number,
+): Promise<readonly ServiceStep[]> {
   const ask = async (member: TagMember): Promise<readonly ServiceStep[]> => {
     const { name, row } = member;
     const [task] = sampleTasks(nodes.view, row);

@@ -7,11 +7,11 @@ import { deadlines } from '../../deadlines.ts';
 import { reasonLengthMax } from './rules/checks.ts';
 import type { TagGroup } from './rules/tags.ts';
 import { fetchRequestOf } from '../rules/image-fetch.ts';
-import type { Nodes } from '../../stacks/plan/local-images.ts';
+import type { NodeAccess } from '../../leader/node-step.ts';
 
 /** Has a node search the registry's tags. Undefined for a tag without a version, for which no registry is asked. */
 export async function findNewerTags(
-  { view, channelTo, signal }: Omit<Nodes, 'clock'>,
+  { view, channelTo, signal }: NodeAccess,
   nodeId: string,
   { tag, spec }: TagGroup,
 ): Promise<NewerTags | undefined> {

@@ -18,8 +18,8 @@ import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { ReleaseAuthor } from '../../../proto/ports/stack-api.ts';
 import { imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
-import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
-import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
+import { catchUp, wakeOn } from '../../leader/jobs.ts';
+import { LeaderWriter, type LeaderJobParts } from '../../leader/leader-writer.ts';
 import { activeRelease } from '../../stacks/rules/stack.ts';
 import {
   checksDraft,
@@ -46,6 +46,7 @@ import { compareBuilds, whyOneWay } from './compare-images.ts';
 import { findNewerTags } from './list-tags.ts';
 import type { Move } from './plan-update.ts';
 import type { UpdateControl } from './update-control.ts';
+import type { NodeChannels } from '../../leader/node-step.ts';
 
 /** The pause between two passes, and the longest one while any stack has a schedule. */
 const pauseMs = { min: 2000, max: 60_000 };
@@ -60,10 +61,9 @@ interface DueMove extends Move {
   readonly isLate: boolean;
 }
 
-interface SchedulerParts extends LeaderWriterParts, Pick<ClusterApi, 'channelTo'> {
+interface SchedulerParts extends LeaderJobParts, NodeChannels {
   readonly nodeId: NodeId;
   readonly calendar: Calendar;
-  readonly subscribe: Subscribe;
   readonly log: Log;
   readonly api: ClusterApi & { readonly updates: UpdateControl };
   readonly problems: () => Promise<readonly Problem[]>;
@@ -130,11 +130,8 @@ export class UpdateScheduler {
 
   /** One lookup serves all stacks that have the tag and the login. */
   async #lookUp(all: readonly TagGroup[], signal: AbortSignal): Promise<void> {
-    const {
-      proposer: { view },
-      channelTo,
-      nodeId,
-    } = this.#parts;
+    const { channelTo, nodeId } = this.#parts;
+    const { view } = this.#parts.proposer;
     // The images of a release in progress may not stay.
     const groups = all.filter(({ stack }) => !activeRelease(view.row(Table.stacks, stack)));
     const due = groups.find((group) => nextLookupMs(group) <= this.#writer.nowMs);
@@ -157,10 +154,8 @@ export class UpdateScheduler {
   }
 
   #dueMoves(): readonly DueMove[] {
-    const {
-      proposer: { view },
-      calendar,
-    } = this.#parts;
+    const { calendar } = this.#parts;
+    const { view } = this.#parts.proposer;
     const { nowMs } = this.#writer;
     return watchedGroups(view).flatMap((group) => {
       const image = dueImage(view, group, nowMs);
@@ -187,10 +182,8 @@ export class UpdateScheduler {
   }
 
   async #apply(name: string, signal: AbortSignal): Promise<void> {
-    const {
-      proposer: { view },
-      api,
-    } = this.#parts;
+    const { api } = this.#parts;
+    const { view } = this.#parts.proposer;
     let problems = await this.#problems();
     const due = (): readonly DueMove[] =>
       this.#dueMoves().filter(({ group }) => group.stack === name);
@@ -280,7 +273,7 @@ export class UpdateScheduler {
   ): Promise<void> {
     await this.#announce(move, obstacle, signal);
     const wait = { digest: move.digest, untilMs: this.#writer.nowMs + retryMs };
-    this.#refused.set(memory, new Map(this.#refused.get(memory)).set(move.group.tag, wait));
+    this.#refused.getOrInsert(memory, new Map()).set(move.group.tag, wait);
   }
 
   /** An image gets one notification, also if its obstacle changes later. */

@@ -4,7 +4,6 @@ import { formatRfc3339, parseRfc3339 } from '../../../common/pure/time/rfc3339.t
 import { newSeenImage, Table } from '../../../proto/gen/objects.ts';
 import type { ReleaseStart } from '../../../proto/http/stacks.ts';
 import type { ServiceImage, UpdateRequest } from '../../../proto/http/updates.ts';
-import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { ReleaseAuthor, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import type { UpdateApi } from '../../../proto/ports/update-api.ts';
 import { onStack, rulingOn } from '../../operations/ruling.ts';
@@ -48,18 +47,18 @@ import {
 } from './plan-update.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import { freshView } from '../../controlapi/fresh-view.ts';
+import { nodesOf } from '../../controlapi/control-parts.ts';
 
 /** `nodeId` is this manager's node, which lists tags. */
-type UpdateParts = StackParts & { readonly nodeId?: string };
 
 /** Implements the API for image updates, and starts the releases of `UpdateScheduler`. */
 export class UpdateControl implements UpdateApi {
-  readonly #parts: UpdateParts;
+  readonly #parts: StackParts;
   readonly #planner: Planner;
 
-  constructor(parts: UpdateParts, cluster: Pick<ClusterApi, 'channelTo'>) {
+  constructor(parts: StackParts) {
     this.#parts = parts;
-    this.#planner = new Planner(parts, cluster);
+    this.#planner = new Planner(parts);
   }
 
   async list(context: RequestContext, stack: string): Promise<readonly ServiceImage[]> {
@@ -68,7 +67,7 @@ export class UpdateControl implements UpdateApi {
 
   async check(caller: ReleaseCaller, stack: string): Promise<readonly ServiceImage[]> {
     const groups = await this.#groups(caller.context, stack);
-    const nodes = this.#planner.nodes(caller.context);
+    const nodes = nodesOf(this.#parts, caller.context);
     const { nodeId = '' } = this.#parts;
     const [lookups, newer] = await Promise.all([
       this.#lookUp(groups, (image, auth) => caller.lookUpImage(image, auth, true)),
@@ -103,7 +102,7 @@ export class UpdateControl implements UpdateApi {
       .map(({ group, error }) => ({ Service: group.members[0]?.name, Message: error }));
     const project = projectOfUpdate(stack, request.Checkpoint);
     const bare = await this.#plan(caller, stack, moves, project);
-    const nodes = this.#planner.nodes(context);
+    const nodes = nodesOf(this.#parts, context);
     const plan = withErrors(
       {
         ...bare.plan,
@@ -150,7 +149,7 @@ export class UpdateControl implements UpdateApi {
     const project = projectOfUpdate(stack, stack.memory.updates?.checkpoint ? undefined : 'auto');
     const bare = await this.#plan(caller, stack, moves, project);
     const planned = await expectCheckpoint(
-      this.#planner.nodes(context),
+      nodesOf(this.#parts, context),
       streams,
       withScheduledLimits(planCheckpoint(proposer.view, bare, project), stack),
     );
@@ -220,7 +219,7 @@ export class UpdateControl implements UpdateApi {
   }
 
   #images(context: RequestContext, groups: readonly TagGroup[]): Promise<readonly ServiceImage[]> {
-    const nodes = this.#planner.nodes(context);
+    const nodes = nodesOf(this.#parts, context);
     const mask = context.scope && foreignNameMask({ view: nodes.view, scope: context.scope });
     const describe = async (group: TagGroup, member: TagMember): Promise<ServiceImage> => {
       const builtMs = parseRfc3339((await runningBuild(nodes, member))?.created ?? '') ?? 0;

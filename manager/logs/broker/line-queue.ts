@@ -2,8 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { Wakeup } from '../../../common/run/wakeup.ts';
-import { LogVerdict } from '../../../proto/gen/logs.ts';
-import type { LogLine, PublishLogsRequest } from '../../../proto/gen/logs.ts';
+import { LogVerdict, type LogLine, type PublishLogsRequest } from '../../../proto/gen/logs.ts';
 
 /** Log bytes queued for one slow manager; one more batch may exceed it. */
 export const maxLogQueueBytes = 262_144;

@@ -16,15 +16,14 @@ import type { LogBatch, OrderLogsRequest, OrderLogsResponse } from '../../../pro
 import type { LogBrokerServer } from '../../../proto/rpc/logs.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { StoreView } from '../../store/view.ts';
-import { LogReader } from './log-reader.ts';
-import type { LogTarget } from './log-reader.ts';
+import { LogReader, type LogTarget } from './log-reader.ts';
 import { LogRelays } from './log-relays.ts';
 import type { LogSink } from './log-sink.ts';
 import { SubscriptionChanges } from './subscription-changes.ts';
 import type { LogManagers } from './port.ts';
 import { RemoteLogs } from './remote-logs.ts';
-import { stopOrder } from './task-read.ts';
-import type { TaskRead } from './task-read.ts';
+import { stopOrder, type TaskRead } from './task-read.ts';
+import type { LogRelayParts } from './log-relay.ts';
 
 /** Clients that read logs from one manager. */
 export const maxLogReaders = 128;
@@ -82,17 +81,10 @@ export class LogBroker implements LogBrokerServer, Disposable {
       this.#route(nodeId);
     });
     this.#relays = new LogRelays({
-      clock: parts.clock,
-      newReadId: parts.newReadId,
+      ...this.#readParts(),
       isListening: (nodeId) => this.#nodes.has(nodeId),
       begin: (read, sink) => {
         this.#begin({ read, sink, remote: undefined });
-      },
-      cancel: (read) => {
-        this.#cancel(read);
-      },
-      forget: (read) => {
-        this.#forget(read);
       },
     });
   }
@@ -178,24 +170,22 @@ export class LogBroker implements LogBrokerServer, Disposable {
     this.#ended.abort(new ShoalError('unavailable', 'the manager is stopping'));
   }
 
+  #readParts(): Omit<LogRelayParts, 'isListening' | 'begin'> {
+    const { clock, newReadId } = this.#parts;
+    return { clock, newReadId, cancel: this.#cancel.bind(this), forget: this.#forget.bind(this) };
+  }
+
   #newReader(target: LogTarget, options: LogOptions, group: TaskGroup): LogReader {
-    const { view, clock, newReadId, managers } = this.#parts;
+    const { view, clock, managers } = this.#parts;
     const reader = new LogReader(
       {
+        ...this.#readParts(),
         view,
-        clock,
-        newReadId,
         isListening: (nodeId) => this.#nodes.has(nodeId) || remote.isListening(nodeId),
         isConnected: (nodeId) =>
           this.#nodes.has(nodeId) || managers.managerOf(nodeId) !== undefined,
         begin: (read) => {
           this.#begin({ read, sink: reader, remote });
-        },
-        cancel: (read) => {
-          this.#cancel(read);
-        },
-        forget: (read) => {
-          this.#forget(read);
         },
       },
       target,

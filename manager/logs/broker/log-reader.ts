@@ -1,4 +1,3 @@
-import type { Clock } from '../../../common/ports/clock.ts';
 import type { LogMessage, LogOptions } from '../../../proto/ports/cluster-api.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { asId, type NodeId, type ServiceId, type TaskId } from '../../../common/pure/ids.ts';
@@ -7,7 +6,7 @@ import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { LogVerdict, newLogRead } from '../../../proto/gen/logs.ts';
 import type { KeptLog, LogLine, LogRead, PublishLogsRequest } from '../../../proto/gen/logs.ts';
-import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
+import { Table, TaskState } from '../../../proto/gen/objects.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
@@ -17,6 +16,8 @@ import { awaitRoom } from './line-queue.ts';
 import type { LogSink } from './log-sink.ts';
 import { TaskRead } from './task-read.ts';
 import { logNodeMs, maxLogReads } from './limits.ts';
+import type { LogRelayParts } from './log-relay.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** While this many bytes wait to be merged, a reader opens no further task's log. */
 const maxMergeBytes = 8_388_608;
@@ -54,20 +55,15 @@ interface Source extends Pick<TaskRead, 'taskId' | 'serviceId' | 'nodeId'> {
   readonly removed?: KeptTask;
 }
 
-export interface LogReaderParts {
+export interface LogReaderParts extends Omit<LogRelayParts, 'begin'> {
   readonly view: () => StoreView;
-  readonly clock: Clock;
-  readonly newReadId: () => string;
   /** True while the node has a log subscription stream open to some manager. */
-  readonly isListening: (nodeId: NodeId) => boolean;
   /** True while the node has a session with some manager, so that its lines can be expected. */
   readonly isConnected: (nodeId: NodeId) => boolean;
   /** Subscribes to a task's log on its node. */
   readonly begin: (read: TaskRead) => void;
   /** Cancels a log subscription on its node. */
-  readonly cancel: (read: TaskRead) => void;
   /** Drops a log subscription that its node has ended, or whose node is unavailable. */
-  readonly forget: (read: TaskRead) => void;
 }
 
 /**
@@ -188,8 +184,7 @@ export class LogReader implements LogSink {
   nodeWent(nodeId: NodeId): void {
     this.#changed.notify();
     if (this.#awaited.has(nodeId) || !this.#isReading(nodeId)) return;
-    const status = this.#parts.view().node(nodeId)?.status;
-    if (status === undefined || status.state === NodeState.nodeDown) {
+    if (isDown(this.#parts.view().node(nodeId))) {
       this.#giveUp(nodeId);
       return;
     }

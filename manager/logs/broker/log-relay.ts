@@ -1,7 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { asId } from '../../../common/pure/ids.ts';
-import type { NodeId } from '../../../common/pure/ids.ts';
+import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { LogVerdict, newPublishLogsRequest } from '../../../proto/gen/logs.ts';
 import type { LogRead, PublishLogsRequest } from '../../../proto/gen/logs.ts';

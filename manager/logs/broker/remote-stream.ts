@@ -1,8 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { asId } from '../../../common/pure/ids.ts';
-import type { NodeId } from '../../../common/pure/ids.ts';
+import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
@@ -64,8 +63,7 @@ export class RemoteStream {
     this.#names.delete(read);
     this.#reads.delete(name);
     this.#changes.stop(name);
-    if (!this.#names.keys().some(({ nodeId }) => nodeId === read.nodeId))
-      this.#listening.delete(read.nodeId);
+    if (!this.#isOrdered(read.nodeId)) this.#listening.delete(read.nodeId);
   }
 
   /** Reads logs from the other manager, reconnecting after failures, until `signal` aborts. */

@@ -1,5 +1,4 @@
-import { asId } from '../../../common/pure/ids.ts';
-import type { NodeId, ServiceId, TaskId } from '../../../common/pure/ids.ts';
+import { asId, type NodeId, type ServiceId, type TaskId } from '../../../common/pure/ids.ts';
 import { newLogOrder, newLogRead, newLogStop } from '../../../proto/gen/logs.ts';
 import type { LogLine, LogOrder, LogRead } from '../../../proto/gen/logs.ts';
 import type { LogLineMessage } from '../../../proto/ports/cluster-api.ts';

@@ -1,7 +1,6 @@
 import type { Log } from '../../../common/ports/log.ts';
 import { checkpointLimits } from '../../../common/pure/stacks/checkpoint-limits.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
@@ -16,8 +15,8 @@ import {
   type Release,
   newReleaseExtension,
 } from '../../../proto/gen/objects.ts';
-import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
-import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
+import { catchUp, wakeOn } from '../../leader/jobs.ts';
+import { LeaderWriter, type LeaderJobParts } from '../../leader/leader-writer.ts';
 import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { jobNodeOf, NodeJobs, type NodeJobParts } from '../../backups/repository/node-jobs.ts';
@@ -31,26 +30,25 @@ import {
   takingRelease,
 } from './rules/steps.ts';
 import { activeRelease, withCopies, lastGood } from '../rules/stack.ts';
-import { repeatable, runStep } from '../../leader/node-step.ts';
+import { repeatable, runStep, type NodeChannels } from '../../leader/node-step.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { ProgressMarks } from '../../../common/pure/text/progress-text.ts';
 import { errorOf } from '../../../common/run/failures.ts';
-import { releaseActivities, type NodeChannels } from '../release-activities.ts';
+import { releaseActivities } from '../release-activities.ts';
 import type { StoreView } from '../../store/view.ts';
 import { begunOperation } from '../../volumes/rules/changes.ts';
 import { tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { extensionStepMs } from '../release/rules/extensions.ts';
 import { afterFailure, faultWith } from '../release/rules/progress.ts';
 import { stateChangeDraft } from '../release/rules/state-change.ts';
+import { storedText } from '../../backups/rules/backups.ts';
 
 /** A release that has no image to fetch begins its checkpoint sooner. */
 const prepareAfterMs = 2500;
 const operationPollMs = 2000;
 const removalRetryMs = 10_000;
 
-type Parts = NodeJobParts &
-  NodeChannels &
-  LeaderWriterParts & { readonly subscribe: Subscribe; readonly log: Log };
+type Parts = NodeJobParts & NodeChannels & LeaderJobParts & { readonly log: Log };
 type Work = (signal: AbortSignal) => Promise<void>;
 
 /** The leader's job that takes the checkpoints for which releases wait, and has nodes delete the copies that no record names. */
@@ -150,7 +148,7 @@ export class CheckpointKeeper {
       outcome = await (isUnlimited ? take(group.signal) : withDeadline(limit, take));
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
-      const reason = error.message.slice(0, limits.taskTextLength).toWellFormed();
+      const reason = storedText(error.message);
       outcome = { state: CheckpointState.checkpointSkipped, reason, volumes: [], omitted: [] };
     }
     await this.#writer.write((view) => {

@@ -11,8 +11,8 @@ import {
 } from '../../backups/repository/node-client.ts';
 import type { NodeJobParts } from '../../backups/repository/node-jobs.ts';
 import { naming } from '../../leader/node-step.ts';
-import { storedUnsaved } from '../../backups/rules/unsaved-data.ts';
 import { nodeNameOf } from '../../specs/nodes/names.ts';
+import { storedText } from '../../backups/rules/backups.ts';
 
 type Wanted = CheckpointJob & Partial<Pick<Checkpoint, 'isNeeded'>>;
 
@@ -60,7 +60,7 @@ export async function takeCheckpoint(
   const volumes = job.volumes.map((volume) => {
     const copy = copied.find(({ name }) => name === volume.name);
     if (!copy) throw new ShoalError('internal', `no node has confirmed volume ${volume.name}`);
-    const unsaved = storedUnsaved(copy.unsaved);
+    const unsaved = copy.unsaved && storedText(copy.unsaved);
     return { ...volume, sizeBytes: copy.sizeBytes, unsaved };
   });
   return { volumes, pausedMs };

@@ -292,10 +292,8 @@ async function awaitTasks(
   lock: StackLock,
   signal: AbortSignal,
 ): Promise<void> {
-  const {
-    clock,
-    proposer: { view },
-  } = parts;
+  const { clock } = parts;
+  const { view } = parts.proposer;
   const wait = async (progress: () => number, durationMs: number): Promise<void> => {
     await withStallLimit({ clock, durationMs, signal, progress }, async (stalled) => {
       while (progress() > 0 && !stalled.aborted) {

@@ -1,5 +1,4 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { Clock } from '../../../common/ports/clock.ts';
 import type { ServerCall } from '../../../common/ports/rpc.ts';
 import type { TreeApi } from '../../../proto/ports/tree-api.ts';
 import { invalid, ShoalError } from '../../../common/pure/errors.ts';
@@ -19,15 +18,9 @@ import type { StackPaths } from '../../../proto/http/stack-paths.ts';
 import { stackPaths } from '../data/rules/stack-paths.ts';
 import type { SeedState } from '../../../proto/http/trees.ts';
 import type { SeedsServer } from '../../../proto/rpc/trees.ts';
-import {
-  isOnMajority,
-  openTasksOn,
-  pendingSeed,
-  seedRefusal,
-} from '../../volumes/rules/file-trees.ts';
-import { clusterNowMs } from '../../store/cluster-time.ts';
+import { isOnMajority, pendingSeed, seedRefusal } from '../../volumes/rules/file-trees.ts';
 import type { StoreView } from '../../store/view.ts';
-import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { submitChange } from '../../proposer/submit.ts';
 import { endSeedChange, seedChange, uploadChange, wantChange } from './tree-changes.ts';
 import type { TreeKeeper } from './tree-keeper.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
@@ -40,15 +33,14 @@ import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { applyPatch, baseOfPatch } from '../../../common/pure/stacks/tree-patch.ts';
 import type { TreeRow } from '../../store/tables/file-trees.ts';
 import { freshView } from '../../controlapi/fresh-view.ts';
+import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
+import { openTasksOn } from '../../volumes/rules/users.ts';
 
 /** 1 MB/s: all other managers fetch an upload at once, over one link. */
 const slowBytesPerMs = 1000;
 
-interface TreeParts extends SubmitParts {
-  readonly nodeId?: string;
+interface TreeParts extends ControlParts {
   readonly treeKeeper?: TreeKeeper | undefined;
-  readonly ca: { readonly clock: Clock };
-  readonly wallMs: () => number;
 }
 
 /** The use cases of file trees and seeds on one manager. */
@@ -66,7 +58,7 @@ export class TreeControl implements TreeApi, SeedsServer {
       wantChange(
         view,
         distinct.filter((hash) => mayUseTree(view, context.scope, hash)),
-        this.#nowMs,
+        nowMsOf(this.#parts),
       ),
     );
     const { view } = this.#parts.proposer;
@@ -97,7 +89,7 @@ export class TreeControl implements TreeApi, SeedsServer {
     const upload = { hash, nodeId, hasSetId, isFile: entries[0]?.kind === 'file' };
     await keeper.store(checkedHash(hash), archive, patch, () =>
       submitChange(this.#parts, context, (view) =>
-        uploadChange(view, { ...upload, wantedAtMs: this.#nowMs }, context.scope?.stacks),
+        uploadChange(view, { ...upload, wantedAtMs: nowMsOf(this.#parts) }, context.scope?.stacks),
       ),
     );
     const durationMs = deadlines.treeCopiesMs + archive.length / slowBytesPerMs;
@@ -191,10 +183,6 @@ export class TreeControl implements TreeApi, SeedsServer {
     if (treeKeeper === undefined)
       throw new ShoalError('unavailable', 'this manager stores no files');
     return treeKeeper;
-  }
-
-  get #nowMs(): number {
-    return clusterNowMs(this.#parts.proposer.view, this.#parts.wallMs());
   }
 }
 

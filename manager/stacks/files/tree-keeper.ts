@@ -11,12 +11,7 @@ import { SingleFlight } from '../../../common/run/single-flight.ts';
 import { acceptedStream, connectWithHello } from '../../../proto/streams/connect.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import {
-  hashesOf,
-  holdersOfTree,
-  openTasksOn,
-  pendingSeed,
-} from '../../volumes/rules/file-trees.ts';
+import { hashesOf, holdersOfTree, pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { watchTables, type Subscribe } from '../../leader/jobs.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -39,6 +34,7 @@ import {
 import { Slicer } from '../../../common/run/slicer.ts';
 import { piecesOf } from '../../../proto/streams/join.ts';
 import { nextSpecs } from '../../images/placement/rules/needed-fetches.ts';
+import { openTasksOn } from '../../volumes/rules/users.ts';
 
 const passIntervalMs = 60_000;
 const retryMs = 5000;

@@ -1,6 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { CallOptions } from '../../../common/ports/rpc.ts';
-import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { ImageAnswer, NodeCopy, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import {
   newDescribeImageRequest,
@@ -11,21 +10,19 @@ import { imageOriginsClient, nodeImagesClient } from '../../../proto/rpc/images.
 import { nodeName } from '../../specs/nodes/names.ts';
 import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
 import { deadlines } from '../../deadlines.ts';
 import { NodeRole, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import { fetchRequestOf, imageOf } from '../../images/rules/image-fetch.ts';
 import { unlessFailed } from '../../images/unless-failed.ts';
 import type { PlanLookups } from './lookups.ts';
+import type { NodeAccess } from '../../leader/node-step.ts';
 
 /** Nodes that are asked for an image. */
 export const nodesAsked = 32;
 
-export interface Nodes extends Pick<ClusterApi, 'channelTo'> {
-  readonly view: StoreView;
+export interface Nodes extends NodeAccess {
   readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 /** Returns a plan's lookup of a service's image: it asks the registry, and then the nodes. */

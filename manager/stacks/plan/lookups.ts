@@ -39,8 +39,7 @@ export class PlanLookups {
   ): Promise<ImageAnswer> {
     const key = this.#hash(JSON.stringify({ image, auth }));
     const answer = this.#answers.get(key) ?? (await caller.lookUpImage(image, auth, isPull));
-    if (!this.#answers.has(key)) this.#answers.set(key, answer);
-    return this.#answers.get(key) ?? answer;
+    return this.#answers.getOrInsert(key, answer);
   }
 
   #seal(json: string): string {

@@ -11,12 +11,12 @@ import {
   type NetworkSpec,
 } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
-import { copiesOf } from '../../volumes/rules/copies.ts';
-import { mayMount, volumeRow } from '../../volumes/rules/users.ts';
+import { mayMount } from '../../volumes/rules/users.ts';
 import { managedLabel, servicesOfStack, stackOf } from '../rules/stack.ts';
 import { allNetworks, createNetworkChange } from '../../controlapi/networks/network.ts';
 import { createSecretChange } from '../../controlapi/secrets/secret.ts';
 import type { PlanDraft } from './draft.ts';
+import { isStored } from '../data/rules/data-record.ts';
 
 export interface Naming {
   readonly newId: () => string;
@@ -152,8 +152,7 @@ export function planExternalVolumes(draft: PlanDraft, { externalVolumes }: Proje
   const services = servicesOfStack(view, stack);
   for (const name of externalVolumes) {
     const exists =
-      volumeRow(view, name) !== undefined ||
-      copiesOf(view, name).length > 0 ||
+      isStored(view, name) ||
       view
         .nodes()
         .some(({ status }) => status.description?.volumes?.deviceVolumes.includes(name)) ||

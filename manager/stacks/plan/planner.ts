@@ -2,7 +2,6 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { labelWord, VerbLabel } from '../../../common/pure/labels/labels.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
-import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type {
   Project,
   ReleaseAuthor,
@@ -15,20 +14,18 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type * as http from '../../../proto/http/stacks.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
-import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { submitChange } from '../../proposer/submit.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { StoreView } from '../../store/view.ts';
 import { activeRelease, checkStackName } from '../rules/stack.ts';
 import type { OutageSources } from '../release/rules/outage.ts';
-import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { PendingView } from '../../store/pending-view.ts';
-import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
 import { yieldChange, yieldingRelease } from '../../images/updates/give-way.ts';
 import { planSettings } from '../../images/updates/plan-settings.ts';
 import { askNodes } from '../../volumes/api/survey.ts';
 import { PlanDraft } from './draft.ts';
 import { unreportedLosses } from '../../volumes/api/empty-start.ts';
-import { clusterLookup, type Nodes } from './local-images.ts';
+import { clusterLookup } from './local-images.ts';
 import { goalOfOneOff } from '../one-offs/plan-one-off.ts';
 import { chooseImages } from './images.ts';
 import { checkAcceptedPaths, newPathsOf } from './paths.ts';
@@ -51,16 +48,14 @@ import { busyText, requestObstacle, withTurnWarnings } from '../busy.ts';
 import { withVersionQuestions } from './versions.ts';
 import { planNames } from './names.ts';
 import { PlanLookups } from './lookups.ts';
+import { nodesOf, nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
 
 const keyBytes = 32;
 
-export interface StackParts extends SubmitParts {
-  readonly ca: CaParts;
+export interface StackParts extends ControlParts {
   readonly calendar: Calendar;
   readonly certificates?: RouteCertificates | undefined;
   readonly streams?: StreamOpener;
-  readonly wallMs: () => number;
-  readonly newServiceId: () => string;
   readonly failingRoutes?: () => OutageSources['failingRoutes'];
   /** Returns a private view on which a plan tries its changes. If absent, plans throw. */
   readonly pendingView?: () => PendingView;
@@ -76,25 +71,13 @@ interface PlanOptions extends Pick<PlanContext, 'runsJobs' | 'survey' | 'losses'
 /** Makes the plan of a deploy, a rollback or an update: it asks the registries and the nodes, and applies the caller's rights. */
 export class Planner {
   readonly #parts: StackParts;
-  readonly #cluster: Pick<ClusterApi, 'channelTo'>;
 
-  constructor(parts: StackParts, cluster: Pick<ClusterApi, 'channelTo'>) {
+  constructor(parts: StackParts) {
     this.#parts = parts;
-    this.#cluster = cluster;
-  }
-
-  nodes({ signal }: RequestContext): Nodes {
-    const { proposer, ca } = this.#parts;
-    return {
-      view: proposer.view,
-      signal,
-      clock: ca.clock,
-      channelTo: (id) => this.#cluster.channelTo(id),
-    };
   }
 
   nowMs(): number {
-    return clusterNowMs(this.#parts.proposer.view, this.#parts.wallMs());
+    return nowMsOf(this.#parts);
   }
 
   /** Checks that the stack can have releases, and gathers what a request needs to store one. */
@@ -116,7 +99,7 @@ export class Planner {
   ): Promise<Planned> {
     const { view } = staging.proposer;
     const { scope } = caller.context;
-    const nodes = this.nodes(caller.context);
+    const nodes = nodesOf(this.#parts, caller.context);
     const refused = await refusedProject(nodes, caller, stack, given);
     if (refused !== undefined) return refused;
     const own = scope ? withOwnPreferences({ view, scope, stack }, given) : given;
@@ -163,16 +146,15 @@ export class Planner {
     const first = await this.#planOnce(staging, caller, options, goalOf);
     const names = [...new Set(first.services.flatMap((service) => newPathsOf(view, service)))];
     if (first.plan.Denied === true) return first;
-    const channelTo: ClusterApi['channelTo'] = (id) => this.#cluster.channelTo(id);
     const { signal } = caller.context;
     const specs = first.services.map(({ spec }) => spec);
-    const losses = await unreportedLosses({ channelTo }, view, specs, signal);
+    const losses = await unreportedLosses(this.#parts, view, specs, signal);
     if (names.length === 0)
       return losses.size === 0
         ? first
         : await this.#planOnce(staging, caller, { ...options, losses }, goalOf);
     const query = { names, measure: false, digest: true };
-    const answers = await askNodes({ channelTo }, view.nodes(), query, signal);
+    const answers = await askNodes(this.#parts, view.nodes(), query, signal);
     const survey = { answers, accepted: options.accepted ?? [] };
     return await this.#planOnce(staging, caller, { ...options, survey, losses }, goalOf);
   }
@@ -215,7 +197,7 @@ export class Planner {
       planned = { ...deploy, plan: planWithPreview(proposer.view, deploy, this.nowMs()) };
       if (project) planned = withRerunWarning(proposer.view, planned);
     }
-    const nodes = this.nodes(caller.context);
+    const nodes = nodesOf(this.#parts, caller.context);
     const oversized = await oversizedVolumes(nodes, convertedSizes(planned.plan));
     const plan = withErrors(
       planned.plan,

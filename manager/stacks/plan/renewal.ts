@@ -4,11 +4,9 @@ import type { Project } from '../../../proto/ports/stack-api.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { dataRecord } from '../data/rules/data-record.ts';
 import { databaseData } from '../data/rules/database-changes.ts';
-import { readReleases } from '../rules/stack.ts';
-import { homeOf, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';
-import { putMemory, stagingChange } from '../release/staging.ts';
+import { memoryDraft } from '../release/data-steps.ts';
 
 /** Forgets the digests of the removed services that the project pulls. Undefined if there are none. */
 export function renewalChange(
@@ -25,8 +23,6 @@ export function renewalChange(
   const mounts = stack.memory.data.mounts.map((one) =>
     pulled.some(({ service }) => service === one.service) ? { ...one, pinnedImage: '' } : one,
   );
-  return {
-    ...stagingChange([putMemory(stack, { data: { ...stack.memory.data, mounts } })]),
-    reads: [readReleases(stack), readOf({ ...homeOf.stackMemory, key: name }, stack.specVersion)],
-  };
+  const data = { ...stack.memory.data, mounts };
+  return { ...memoryDraft(stack, { data }), result: undefined };
 }

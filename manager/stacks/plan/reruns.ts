@@ -14,14 +14,14 @@ import { volumesOfService } from '../../volumes/rules/users.ts';
 import type { PlanDraft } from './draft.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';
 import type { ServiceChange } from '../../volumes/transition/transition.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 
 /** A service that the job depends on, whose change the plan's view already has. */
-type Dependency = ServiceChange;
 
 export function rerunCauses(
   { view, stack }: PlanDraft,
   job: ServiceRow,
-  dependencies: readonly Dependency[],
+  dependencies: readonly ServiceChange[],
 ): readonly string[] {
   const migration = job.job && asMigration(view, job);
   if (migration === undefined) return [];
@@ -38,7 +38,7 @@ export function rerunCauses(
 function mayLoseWork(
   view: StoreView,
   migration: Migration,
-  { id, before, restarts }: Dependency,
+  { id, before, restarts }: ServiceChange,
 ): boolean {
   const after = view.service(asId(id));
   if (before === undefined || after === undefined || after.job !== undefined) return false;
@@ -46,15 +46,14 @@ function mayLoseWork(
   const has = volumesOfService(view, after);
   if (had.some((name) => !has.includes(name))) return true;
   if (had.length > 0)
-    return hasImageVolumes(view, before.current.spec) && imageOf(before) !== imageOf(after);
+    return (
+      hasImageVolumes(view, before.current.spec) &&
+      imageOf(before.current.spec) !== imageOf(after.current.spec)
+    );
   if (migration.volumes.some((name) => !has.includes(name))) return false;
   // Without any volume, the data lies in the container.
   const tasks = view.tasksOfService(after.id).filter(isLive);
   return (
     restarts || (tasks.length === 1 && tasks.every((one) => one.createdAtMs > migration.endedAtMs))
   );
-}
-
-function imageOf({ current }: ServiceRow): string | undefined {
-  return current.spec.task?.container?.image;
 }

@@ -21,7 +21,7 @@ import type { StoreView } from '../../store/view.ts';
 import { isSameSpec, serviceChanges, serviceOutline } from '../../reports/timeline/spec-changes.ts';
 import { admitService, type AdmissionParts } from '../../controlapi/services/admission.ts';
 import { scheduledJobWarning } from '../../../common/pure/labels/label-warnings.ts';
-import { removeServiceChange, serviceNamed } from '../../controlapi/services/service.ts';
+import { modeName, removeServiceChange, serviceNamed } from '../../controlapi/services/service.ts';
 import type { PlanDraft } from './draft.ts';
 import { declaresPolicy, withSharedCopies } from './policy.ts';
 import { isOfStopped } from '../rules/stopped.ts';
@@ -100,17 +100,13 @@ export function planService(given: ServiceContext, wanted: WantedService): Servi
     const message = `the service ${spec.name} exists outside this stack: remove it, or choose another name`;
     throw new ShoalError('conflict', message);
   }
-  const was = modeOf(before.current.spec);
-  const is = modeOf(spec);
+  const was = modeName(before.current.spec);
+  const is = modeName(spec);
   if (was === is) return planUpdate(context, { ...wanted, spec }, before);
   const downtime = hasLiveTasks(draft.view, before) ? 'brief' : 'none';
   draft.apply(removeServiceChange(draft.view, before.id));
   const created = planCreation(context, { ...wanted, spec });
   return { ...created, action: 'replace', before, downtime, changes: [`mode ${was} → ${is}`] };
-}
-
-function modeOf({ mode }: ServiceSpec): string {
-  return (mode?.mode?.kind ?? 'replicated').replace('Job', '-job');
 }
 
 /** Gives a spec the stack's label. Its updates pause on a failure, because the release rolls everything back itself. */

@@ -1,6 +1,5 @@
 import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { shortList } from '../../../common/pure/text/phrases.ts';
-import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeList } from '../../specs/nodes/path-warning.ts';
 import { isPublished } from '../../specs/nodes/paths.ts';
@@ -9,6 +8,7 @@ import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './service.ts';
 import { maintenanceOf } from '../../specs/routes/routes.ts';
+import { isDown } from '../../store/node-status.ts';
 
 /** Warns about requests that will fail although the deploy succeeds. */
 export function warnOfFailingVisits(
@@ -29,10 +29,7 @@ export function warnOfFailingVisits(
   }
   const down = stored
     .nodes()
-    .filter(
-      ({ status, spec }) =>
-        status.state === NodeState.nodeDown && spec.availability !== NodeAvailability.drain,
-    );
+    .filter((node) => isDown(node) && node.spec.availability !== NodeAvailability.drain);
   if (!updatesSite || down.length === 0) return;
   const Message = `a node that is down does not learn of new tasks and guards, so requests that still reach ${nodeList(down)} can fail, or meet the old guards, after this release: see "shoal status"`;
   draft.warnings.push({ Message });

@@ -1,15 +1,11 @@
 import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
-import { newDropImageRequest } from '../../../proto/gen/images.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
-import { nodeImagesClient } from '../../../proto/rpc/images.ts';
 import type { Write } from '../../leader/leader-writer.ts';
-import { versionsWithId } from '../../backups/cluster/rules/contents.ts';
 import { imageUsers } from '../../images/pushed/rules/image-users.ts';
-import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { obstacleOf } from '../../images/pushed/image-copies.ts';
 import { removeImageChange, rewrite } from '../../images/pushed/pushed-image.ts';
 import type { RemovalParts } from './expire-volume.ts';
+import { dropUnused } from '../../images/pushed/image-copies.ts';
 
 /** Removes the images that were pushed for a stack, except those that a service runs or can roll back to. */
 export async function expireImages(
@@ -20,15 +16,8 @@ export async function expireImages(
     const own = spec.versions.filter((version) => version.stack === stack);
     if (own.length === 0) continue;
     await writer.write((view) => withoutVersions(view, id, stack), signal);
-    const { view } = proposer;
-    const unused = own.filter(({ imageId }) => versionsWithId(view, imageId).length === 0);
-    const dropOn = async (node: NodeRow): Promise<void> => {
-      const client = nodeImagesClient(channelTo(node.id));
-      for (const { imageId } of unused)
-        await client.dropImage(newDropImageRequest({ imageId }), { signal });
-    };
-    const nodes = view.nodes().filter((node) => obstacleOf(node) === '');
-    await Promise.allSettled(nodes.map(dropOn));
+    const ids = own.map(({ imageId }) => imageId);
+    await dropUnused({ view: proposer.view, channelTo, signal }, ids);
   }
 }
 

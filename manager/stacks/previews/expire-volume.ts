@@ -3,7 +3,6 @@ import { newRemoveVolumeRequest } from '../../../proto/gen/volumes.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import type { LeaderWriter } from '../../leader/leader-writer.ts';
 import { refuserOf } from '../../operations/ruling.ts';
-import type { ProposerPort } from '../../proposer/port.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
 import { isStored } from '../data/rules/data-record.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -12,15 +11,18 @@ import { copyOn } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { whyOutlasts } from '../../volumes/rules/previews.ts';
 import { slotsUsing, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
-import { removalStep, removeLeftovers } from '../../volumes/api/remove-copies.ts';
+import {
+  removalStep,
+  removeLeftovers,
+  type RemoverParts,
+} from '../../volumes/api/remove-copies.ts';
 import { forgetChange } from '../../volumes/api/remove-volume.ts';
-import { askNodes, type VolumeParts } from '../../volumes/api/survey.ts';
+import { askNodes } from '../../volumes/api/survey.ts';
 import type { PreviewState } from './expiry-steps.ts';
 import { discardChange, listedKept, withPair } from '../../standby/api/remove-pair.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 
-export interface RemovalParts extends Pick<VolumeParts, 'channelTo' | 'ca'> {
-  readonly proposer: ProposerPort;
+export interface RemovalParts extends RemoverParts {
   readonly writer: LeaderWriter;
   readonly signal: AbortSignal;
 }
@@ -63,11 +65,8 @@ export async function expireVolume(
 
 /** Deletes the volume's pair and its stale kept copies. The row stays until then, because it tells which are stale. */
 async function expireImages(parts: RemovalParts, row: VolumeRow): Promise<void> {
-  const {
-    proposer: { view },
-    writer,
-    signal,
-  } = parts;
+  const { writer, signal } = parts;
+  const { view } = parts.proposer;
   const { id, home } = row;
   const copies = withPair(view, row, listedKept(view, id)).filter(
     ({ State, NodeID }) => State !== 'diverged' && view.nodes().some((node) => node.id === NodeID),

@@ -1,25 +1,23 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
-import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
+import { catchUp, wakeOn } from '../../leader/jobs.ts';
+import { LeaderWriter, type LeaderJobParts, type Write } from '../../leader/leader-writer.ts';
 import { expiryMsOf, isExpired } from './rules/previews.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import { rememberedVolumes } from '../../volumes/rules/previews.ts';
 import { forgetVolumes, hasStoppingTasks } from '../commands/removal.ts';
 import { stagingChange } from '../release/staging.ts';
-import type { VolumeParts } from '../../volumes/api/survey.ts';
 import { expireVolume } from './expire-volume.ts';
 import { beginStep, lastStep, obstacleStep, removalStep } from './expiry-steps.ts';
 import type { PreviewState } from './expiry-steps.ts';
 import { expireImages } from './expire-images.ts';
+import type { NodeChannels } from '../../leader/node-step.ts';
 
 /** The pause between two passes while a preview is overdue, and the longest one while any exists. */
 const pauseMs = { min: 2000, max: 60_000 };
 
-interface ExpiryParts extends LeaderWriterParts, Pick<VolumeParts, 'channelTo'> {
-  readonly subscribe: Subscribe;
-}
+type ExpiryParts = LeaderJobParts & NodeChannels;
 
 /** The leader's job that removes expired previews. Each pass starts from the store, so a new leader continues it. */
 export class PreviewExpiry {

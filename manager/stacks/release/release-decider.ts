@@ -210,9 +210,8 @@ export class ReleaseDecider implements Decider {
   }
 
   #probesOf({ id }: StackRow, release: Release): RollbackProbes {
-    const probes = this.#rollbacks.get(id) ?? new RollbackProbes(release, this.#traffic.startProbe);
-    this.#rollbacks.set(id, probes);
-    return probes;
+    const { startProbe } = this.#traffic;
+    return this.#rollbacks.getOrInsertComputed(id, () => new RollbackProbes(release, startProbe));
   }
 
   /** Stores that a route has recovered after a rollback, which ends its problem on every manager. */

@@ -5,7 +5,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
-import { newServiceJob, PartAction, StepState, type Release } from '../../../proto/gen/objects.ts';
+import { newServiceJob, PartAction, StepState } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { putJob, withRunsReplaced } from '../../orchestrator/job/runs.ts';
 import { isStopped } from '../../store/replicas.ts';
@@ -23,7 +23,6 @@ import { placeholderId, type Draft } from '../../store/decider.ts';
 import { createOp } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
-import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
 import { dormantLabelsOf } from '../../specs/services/label-sets.ts';
@@ -36,14 +35,10 @@ import { returnOps } from '../rollback/rules/returnable.ts';
 import { outgoingIds } from './route-handover.ts';
 import { portsOf } from '../../specs/ports/port-addresses.ts';
 import { keepingPortsClosed } from '../../specs/ports/private-ports.ts';
+import type { Moment } from './rules/extensions.ts';
 
 /** A release in progress, as the decider sees it. */
-export interface Scope {
-  readonly view: StoreView;
-  readonly stack: StackRow;
-  readonly release: Release;
-  /** Cluster time. */
-  readonly nowMs: number;
+export interface Scope extends Moment {
   readonly checks: Omit<AdmissionParts, 'role'>;
 }
 

@@ -71,9 +71,7 @@ export class RollbackProbes {
   /** A `service update` may change the probe, which then needs a new trial. */
   #trial({ id }: ServiceRow, probe: RouteProbe): RouteTrial {
     const key = JSON.stringify([id, probe]);
-    const trial = this.#trials.get(key) ?? new RouteTrial(probe, this.#start);
-    this.#trials.set(key, trial);
-    return trial;
+    return this.#trials.getOrInsertComputed(key, () => new RouteTrial(probe, this.#start));
   }
 }
 

@@ -127,12 +127,8 @@ export function goalOfRelease(
   return { services, spared: orphans.flatMap(({ spec }) => spec.service?.name ?? []), prune: true };
 }
 
-export function dependencyOf({
-  name,
-  condition,
-  required,
-  restart,
-}: PartDependency): ReleaseDependency {
+export function dependencyOf(dependency: PartDependency): ReleaseDependency {
+  const { name, condition, required, restart } = dependency;
   const Condition = condition as ReleaseDependency['Condition'];
   return { Service: name, Condition, Required: required, Restart: restart };
 }

@@ -77,7 +77,7 @@ export function checkVariableChanges(
       ...(before ? blankedVariables({ before: before.current.spec, after, record }, facts) : []),
       ...(before && !hasOnlyFailed ? [] : lostVariables(given, after, { ...facts, Unset })),
     ]);
-    for (const name of blanked) losers.set(name, [...(losers.get(name) ?? []), Service]);
+    for (const name of blanked) losers.getOrInsert(name, []).push(Service);
     for (const name of newlyEmpty(service, record, blanked)) empty.add(name);
   }
   for (const [name, services] of losers)

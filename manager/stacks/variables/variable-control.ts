@@ -12,29 +12,27 @@ import type {
   VariableInfo,
 } from '../../../proto/http/variables.ts';
 import type { VariableApi } from '../../../proto/ports/variable-api.ts';
-import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
+import { submitChange, type Change } from '../../proposer/submit.ts';
 import { createOp, deleteOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
 import { requireStack } from '../../access/scope/refusal.ts';
 import { randomValues, requireUnused } from './generate.ts';
 import { storedFor, variableStates, type Hasher } from './stored.ts';
-
-type VariableParts = SubmitParts & { readonly ca: CaParts };
+import type { ControlParts } from '../../controlapi/control-parts.ts';
+import { freshView } from '../../controlapi/fresh-view.ts';
 
 /** The use cases of `shoal env` on one manager. */
 export class VariableControl implements VariableApi {
-  readonly #parts: VariableParts;
+  readonly #parts: ControlParts;
   readonly #hasher: Hasher;
 
-  constructor(parts: VariableParts) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
     this.#hasher = { sha256: (bytes) => parts.ca.signer.sha256(bytes) };
   }
 
   async list({ scope, signal }: RequestContext): Promise<readonly VariableInfo[]> {
-    await this.#parts.proposer.barrier(signal);
-    const { view } = this.#parts.proposer;
+    const view = await freshView(this.#parts, { signal });
     return view
       .rows(Table.variableSets)
       .filter(({ id }) => isInScope(scope, id))
@@ -83,8 +81,7 @@ export class VariableControl implements VariableApi {
         "variables belong to a stack's name, or to its beginning and a *, such as pr-*",
       );
     requireStack(scope, name);
-    await this.#parts.proposer.barrier(signal);
-    return this.#parts.proposer.view;
+    return await freshView(this.#parts, { signal });
   }
 }
 

@@ -32,8 +32,8 @@ import { allGivenUp } from '../rules/stray.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
 import { checkToken, checkUnchanged } from '../../volumes/api/checks.ts';
-import type { VolumeParts } from '../../volumes/api/survey.ts';
 import { volumeViews } from '../../volumes/api/volume-views.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 /** The node's diverged images of the volume. A pair would take the place of a plain copy, so a node with one has none. */
 export function adoptableImages(view: StoreView, name: string, node: NodeRow): readonly KeptCopy[] {
@@ -45,7 +45,7 @@ export function adoptableImages(view: StoreView, name: string, node: NodeRow): r
 
 /** Makes the node's image the home's copy of a pair again. */
 export async function adoptImage(
-  parts: VolumeParts,
+  parts: ControlParts,
   context: RequestContext,
   request: VolumeRequest,
 ): Promise<Omit<HomeChange, 'Tied'>> {

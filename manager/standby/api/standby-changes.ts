@@ -34,10 +34,8 @@ export function addChange(view: StoreView, order: FoundOrder): Change<StandbyCha
   const { rows, sizeBytes, nodeRef } = order;
   const nodeId = nodeRef === '' ? undefined : findNode(view, nodeRef).id;
   for (const row of rows) {
-    const {
-      id,
-      home: { standby },
-    } = row;
+    const { id } = row;
+    const { standby } = row.home;
     if (stacksOfVolume(view, id).some((stack) => isPreview(view, stack)))
       throw refused(`volume ${id} cannot get a standby: a preview reserves no disk space`);
     if (

@@ -16,13 +16,9 @@ import { standbyState } from '../rules/state.ts';
 import { addChange, growChange, removeChange, type FoundOrder } from './standby-changes.ts';
 import { checkDataFits } from './standby-fit.ts';
 import { overrideChange } from './standby-override.ts';
-import type { VolumeParts } from '../../volumes/api/survey.ts';
 import { isDifferent, withComparison } from '../rules/trust.ts';
 import { describePair } from './standby-plans.ts';
-
-interface StandbyParts extends VolumeParts {
-  readonly newServiceId: () => string;
-}
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 const changes = {
   add: addChange,
@@ -34,9 +30,9 @@ const changes = {
 
 /** The use cases of `shoal volume standby`. */
 export class StandbyControl implements StandbyApi {
-  readonly #parts: StandbyParts;
+  readonly #parts: ControlParts;
 
-  constructor(parts: StandbyParts) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
   }
 

@@ -1,19 +1,17 @@
 import { refused } from '../../../common/pure/errors.ts';
 import { whyTooSmall } from '../../../common/pure/standby/standby-size.ts';
-import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from '../../volumes/rules/adoption.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
 import { reservedBytes, type Sizes } from '../rules/wanted.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { askNodes, type VolumeParts } from '../../volumes/api/survey.ts';
-
-interface Nodes extends Pick<VolumeParts, 'channelTo'> {
-  readonly view: StoreView;
-  readonly signal: AbortSignal;
-}
+import { askNodes } from '../../volumes/api/survey.ts';
+import type { NodeAccess } from '../../leader/node-step.ts';
 
 /** Names the plain volumes whose data does not fit their size. One that cannot be measured in time is left to its conversion. */
-export async function oversizedVolumes(nodes: Nodes, sizes: Sizes): Promise<readonly string[]> {
+export async function oversizedVolumes(
+  nodes: NodeAccess,
+  sizes: Sizes,
+): Promise<readonly string[]> {
   const { view, signal } = nodes;
   const check = async ([name, bytes]: readonly [string, number]): Promise<string[]> => {
     const row = volumeRow(view, name);
@@ -30,7 +28,7 @@ export async function oversizedVolumes(nodes: Nodes, sizes: Sizes): Promise<read
 }
 
 /** @throws ShoalError `failedPrecondition` */
-export async function checkDataFits(nodes: Nodes, sizes: Sizes): Promise<void> {
+export async function checkDataFits(nodes: NodeAccess, sizes: Sizes): Promise<void> {
   const [first] = await oversizedVolumes(nodes, sizes);
   if (first !== undefined) throw refused(first);
 }

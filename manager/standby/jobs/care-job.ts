@@ -1,18 +1,14 @@
 import { Table } from '../../../proto/gen/objects.ts';
-import { type Subscribe, wakeOn } from '../../leader/jobs.ts';
-import { LeaderWriter, type LeaderWriterParts } from '../../leader/leader-writer.ts';
+import { wakeOn } from '../../leader/jobs.ts';
+import { LeaderWriter, type LeaderJobParts } from '../../leader/leader-writer.ts';
 import { planCare } from '../placement/standby-care.ts';
 import { standbyGroups } from '../rules/pairs.ts';
 
 const passMs = 2000;
 
-export interface PairJobParts extends LeaderWriterParts {
-  readonly subscribe: Subscribe;
-}
-
 /** The leader's job that applies `planCare`. The durations of faults are not stored, so a new leader times them again. */
 export async function careForPairs(
-  parts: PairJobParts,
+  parts: LeaderJobParts,
   term: number,
   signal: AbortSignal,
 ): Promise<void> {
@@ -40,7 +36,7 @@ export async function careForPairs(
 
 /** Runs `pass` after each change of a volume, and periodically while any has a standby, until `signal` aborts. */
 export async function whilePairsExist(
-  { proposer, subscribe, clock }: PairJobParts,
+  { proposer, subscribe, clock }: LeaderJobParts,
   signal: AbortSignal,
   pass: () => Promise<void>,
 ): Promise<void> {

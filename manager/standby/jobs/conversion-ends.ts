@@ -1,5 +1,4 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { asId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { lacksData } from '../../../common/pure/volumes/vanished-data.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
@@ -98,7 +97,7 @@ export class ConversionEnds {
       generation,
     };
     try {
-      await nodeVolumesClient(channelTo(asId(nodeId))).leavePair(request, {
+      await nodeVolumesClient(channelTo(nodeId)).leavePair(request, {
         signal,
         deadlineMs: deadlines.conversionCallMs,
       });

@@ -1,8 +1,7 @@
-import type { Clock } from '../../../common/ports/clock.ts';
 import type { ServerCall } from '../../../common/ports/rpc.ts';
 import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import type { NodeId, SetId } from '../../../common/pure/ids.ts';
+import type { NodeId } from '../../../common/pure/ids.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import {
@@ -17,11 +16,10 @@ import {
   type WatchPairsRequest,
 } from '../../../proto/gen/standby.ts';
 import type { StandbysServer } from '../../../proto/rpc/standby.ts';
-import { hasQuorum, type Subscribe } from '../../leader/jobs.ts';
+import { hasQuorum } from '../../leader/jobs.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import type { ProposerPort } from '../../proposer/port.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { whyNoTakeover } from '../placement/takeover.ts';
@@ -32,18 +30,12 @@ import { changePairs } from '../rules/transitions.ts';
 import { pairsOn } from '../rules/room.ts';
 import { deadlines } from '../../deadlines.ts';
 import { nodeIs } from '../../store/node-status.ts';
+import type { LeaderJobParts } from '../../leader/leader-writer.ts';
 
 /** How often a watch reads the groups again, which also depend on tasks, and checks the quorum while a home is down. */
 const pollMs = 2000;
 /** A longer gap between two proofs of the quorum counts as an outage of the managers. */
 const quorumGapMs = 10_000;
-
-export interface PairServerParts {
-  readonly proposer: ProposerPort;
-  readonly subscribe: Subscribe;
-  readonly newSetId: () => SetId;
-  readonly clock: Clock;
-}
 
 /** The time during which a node was down and this manager had a quorum. */
 interface Absence {
@@ -55,10 +47,10 @@ interface Absence {
 
 /** The `Standbys` RPCs. A follower serves them too. A node sees and changes only its own pairs. */
 export class PairServer implements StandbysServer {
-  readonly #parts: PairServerParts;
+  readonly #parts: LeaderJobParts;
   readonly #absences = new Map<string, Absence>();
 
-  constructor(parts: PairServerParts) {
+  constructor(parts: LeaderJobParts) {
     this.#parts = parts;
   }
 

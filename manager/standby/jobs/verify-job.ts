@@ -1,6 +1,4 @@
-import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import {
@@ -11,7 +9,7 @@ import {
   type VolumeStandby,
 } from '../../../proto/gen/objects.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
-import { LeaderWriter } from '../../leader/leader-writer.ts';
+import { LeaderWriter, type LeaderJobParts } from '../../leader/leader-writer.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -20,8 +18,9 @@ import { isInSync, liveReports } from '../rules/pairs.ts';
 import { withDifference } from '../rules/transitions.ts';
 import { withComparison } from '../rules/trust.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { whilePairsExist, type PairJobParts } from './care-job.ts';
+import { whilePairsExist } from './care-job.ts';
 import { chunkBytes, findDifference, type Range } from './compare-copies.ts';
+import type { NodeChannels } from '../../leader/node-step.ts';
 
 const intervalMs = 7 * 24 * 3_600_000;
 /** Each node reads at most one batch in `batchMs`, which is 32 MiB/s. */
@@ -32,9 +31,7 @@ const progressMs = 60_000;
 const readMs = 120_000;
 const retryMs = 10_000;
 
-interface VerifyJobParts extends PairJobParts {
-  readonly channelTo: (nodeId: NodeId) => RpcChannel;
-}
+type VerifyJobParts = LeaderJobParts & NodeChannels;
 
 /** The leader's job that compares the two copies of each pair. Each node takes part in one comparison at a time. */
 export async function verifyPairs(
@@ -146,7 +143,7 @@ class Comparison {
       node: Pick<VolumeHome, 'nodeId' | 'nodeName'>,
       copyId: string,
     ): Promise<Uint8Array> => {
-      const client = nodeVolumesClient(channelTo(asId<'node'>(node.nodeId)));
+      const client = nodeVolumesClient(channelTo(node.nodeId));
       try {
         const request = { ...range, copyId };
         const { checksums } = await client.checksumCopy(request, { signal, deadlineMs: readMs });

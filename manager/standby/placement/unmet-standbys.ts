@@ -5,12 +5,9 @@ import { failedPairing } from '../rules/begin.ts';
 import { standbyGaps, wantedSizes } from '../rules/wanted.ts';
 import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import { offerPairs, openGroups } from './pair-offer.ts';
+import type { VolumeHold } from '../../volumes/rules/volume-hold.ts';
 
-interface Unmet {
-  readonly volume: string;
-  readonly reason: string;
-  readonly remedy: string;
-}
+type Unmet = Pick<VolumeHold, 'volume' | 'reason' | 'remedy'>;
 
 /** The volumes that lack what their label asks for, and those whose service could not follow a failover. */
 export function unmetStandbys(view: StoreView): readonly Unmet[] {

@@ -1,5 +1,4 @@
 // The change set that begins new pairs and grows existing ones.
-import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import {
   Conversion,
   newVolume,
@@ -24,6 +23,7 @@ import { checkOfNew } from './trust.ts';
 import type { Sizes } from './wanted.ts';
 import { standbyPorts } from '../../../common/pure/net/data-plane.ts';
 import { routeSettingsOf } from '../../specs/routes/routes.ts';
+import type { Draft } from '../../store/decider.ts';
 
 /** A pair's minor is also its port. */
 const firstMinor = standbyPorts.first;
@@ -77,7 +77,7 @@ export function beginPairs(
   view: StoreView,
   offer: PairOffer,
   start: Pick<VolumeOperation, 'id' | 'startedAtMs'> & Partial<VolumeOperation>,
-): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
+): Pick<Draft, 'reads' | 'ops'> {
   const { home: node, added, grown } = offer;
   const operation = newVolumeOperation({
     ...start,

@@ -1,5 +1,5 @@
 // Images of pairs that a volume's row does not know, as after the restore of a state from before the pair.
-import type { VolumeHome } from '../../../proto/gen/objects.ts';
+import type { KeptCopy, PairReport, VolumeHome } from '../../../proto/gen/objects.ts';
 import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -24,8 +24,7 @@ export function strayImages(view: StoreView, name: string): readonly StrayImage[
     // A machine that has joined again has the pair's copy under another node id.
     const isMember = home !== undefined && [home.nodeId, home.standby?.nodeId].includes(node.id);
     const known = isMember ? [...left, ...pairedIds(home)] : left;
-    const { kept = [], pairs = [] } = node.status.description?.standby ?? {};
-    return [...kept.filter(({ isImage }) => isImage), ...pairs]
+    return imagesOn(node)
       .filter((copy) => copy.name === name && !known.includes(copy.copyId))
       .map((copy) => ({
         node,
@@ -67,6 +66,12 @@ export function allGivenUp(view: StoreView, name: string): string[] {
   );
 }
 
-function pairedIds({ standby }: VolumeHome): readonly string[] {
+export function pairedIds({ standby }: VolumeHome): readonly string[] {
   return standby === undefined ? [] : [standby.homeCopyId, standby.standbyCopyId];
+}
+
+/** The disk images that the node has reported, in use or not. */
+export function imagesOn(node: NodeRow): readonly (KeptCopy | PairReport)[] {
+  const { kept = [], pairs = [] } = node.status.description?.standby ?? {};
+  return [...kept.filter(({ isImage }) => isImage), ...pairs];
 }

@@ -21,7 +21,7 @@ import {
 import { homeNode } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { activeStandby, standbyGroup, standbyNode } from './pairs.ts';
-import { givenUpMax } from './stray.ts';
+import { givenUpMax, imagesOn, pairedIds } from './stray.ts';
 import { checkOfNew, isDifferent, whyUntrusted } from './trust.ts';
 
 export const staleCopiesMax = 16;
@@ -112,14 +112,9 @@ function refusalOf(
 
 /** A row that went back in time does not know a later standby, which may have become the home. */
 function unknownCopy(view: StoreView, { id, home }: VolumeRow): string {
-  const known = [...home.staleCopyIds, home.standby?.homeCopyId, home.standby?.standbyCopyId];
+  const known = [...home.staleCopyIds, ...pairedIds(home)];
   for (const node of view.nodes()) {
-    const report = node.status.description?.standby;
-    const copies = [
-      ...(report?.kept.filter(({ isImage }) => isImage) ?? []),
-      ...(report?.pairs ?? []),
-    ];
-    if (copies.some(({ name, copyId }) => name === id && !known.includes(copyId)))
+    if (imagesOn(node).some(({ name, copyId }) => name === id && !known.includes(copyId)))
       return `node ${nodeName(node)} has a third copy of volume ${id}, which may be the newest`;
   }
   return '';

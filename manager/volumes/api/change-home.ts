@@ -25,12 +25,13 @@ import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
 import { changedMeanwhile, checkAnswered, checkToken, checkUnchanged } from './checks.ts';
-import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
+import { answeredCopy, surveyVolume, type Survey } from './survey.ts';
 import { isPairLost, refuseIfPairSurvives, setPlainHome } from '../../standby/rules/lost.ts';
 import { adoptableImages, adoptImage } from '../../standby/api/adopt-image.ts';
 import { missedFields, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import { isLeftover } from './remove-copies.ts';
 import { holdsData } from '../rules/vanished.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 /** `from` is absent for an adoption. */
 type HomeRequest = VolumeRequest & { readonly from?: 'stale' | 'empty' };
@@ -44,7 +45,7 @@ interface Target {
 
 /** Implements `VolumeApi.adopt` and `VolumeApi.recover`. No copy is changed: those that are given up become diverged. */
 export async function changeHome(
-  parts: VolumeParts,
+  parts: ControlParts,
   context: RequestContext,
   request: HomeRequest,
 ): Promise<HomeChange> {

@@ -5,7 +5,7 @@ import { lacksData } from '../../../common/pure/volumes/vanished-data.ts';
 import { nodeRefOf } from '../../specs/nodes/names.ts';
 import { isReporting } from '../../store/node-status.ts';
 import { homeNode } from '../rules/copies.ts';
-import { askNodes, type VolumeParts } from './survey.ts';
+import { askNodes } from './survey.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { activeOperation } from '../rules/changes.ts';
@@ -23,6 +23,7 @@ import { holdText, vanishedHold } from '../rules/holds.ts';
 import { hasSnapshot } from '../rules/remedies.ts';
 import { homedRows } from '../rules/gate.ts';
 import { replicasOf } from '../../store/replicas.ts';
+import type { NodeChannels } from '../../leader/node-step.ts';
 
 /** The volumes of further slots wait for `volume recover`. */
 const slotsMax = 256;
@@ -35,7 +36,7 @@ export type Losses = ReadonlyMap<string, number>;
  * prune, and a loss that it reported later would count as the new service's and hold its task.
  */
 export async function unreportedLosses(
-  parts: Pick<VolumeParts, 'channelTo'>,
+  parts: NodeChannels,
   view: StoreView,
   specs: readonly ServiceSpec[],
   signal: AbortSignal,

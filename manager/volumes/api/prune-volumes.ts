@@ -12,24 +12,19 @@ import type { StoreView } from '../../store/view.ts';
 import { submitAnyway, type Change } from '../../proposer/submit.ts';
 import { checkUnchanged } from './checks.ts';
 import { isLeftover, listedCopies, removeLeftovers } from './remove-copies.ts';
-import {
-  answeredCopy,
-  surveyVolume,
-  surveyVolumes,
-  type Survey,
-  type VolumeParts,
-} from './survey.ts';
+import { answeredCopy, surveyVolume, surveyVolumes, type Survey } from './survey.ts';
 import { listedKept } from '../../standby/api/remove-pair.ts';
 import { isLeaving } from '../../standby/rules/conversions.ts';
 import { isInSync } from '../../standby/rules/pairs.ts';
 import { keptCheckpoints } from '../../stacks/rules/stack.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 /** Volumes that are pruned at once. It stays below `maxNodeCalls`. */
 const batchSize = 8;
 
 /** Implements `VolumeApi.prune`. */
 export async function pruneVolumes(
-  parts: VolumeParts,
+  parts: ControlParts,
   context: RequestContext,
   { names, dryRun }: { readonly names: readonly string[]; readonly dryRun: boolean },
 ): Promise<CopyRemoval> {
@@ -73,13 +68,8 @@ function hasLeftover(view: StoreView, row: VolumeRow): boolean {
 }
 
 /** The replaced contents of any other copy go, or stay, with that copy. */
-function replacedAtHome({
-  Volume,
-  NodeID,
-  Node,
-  State,
-  Replaced,
-}: ListedCopy): readonly ListedCopy[] {
+function replacedAtHome(copy: ListedCopy): readonly ListedCopy[] {
+  const { Volume, NodeID, Node, State, Replaced } = copy;
   if (State !== 'home' || Replaced === undefined) return [];
   const facts = {
     Empty: false,
@@ -144,7 +134,7 @@ function flawOfHome(survey: Survey, leftover: ListedCopy): string | undefined {
  * must not take that for a leftover. So the nodes get a lower generation than the home has.
  */
 async function carryOut(
-  parts: VolumeParts,
+  parts: ControlParts,
   context: RequestContext,
   survey: Survey,
   copies: readonly ListedCopy[],

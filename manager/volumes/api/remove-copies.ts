@@ -4,11 +4,14 @@ import { newRemoveVolumeRequest, type RemoveVolumeRequest } from '../../../proto
 import type { ClusterVolume, CopyRemoval, ListedCopy } from '../../../proto/http/volumes.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { describeVolume } from '../rules/policy.ts';
-import { answeredCopy, type Survey, type VolumeParts } from './survey.ts';
+import { answeredCopy, type Survey } from './survey.ts';
 import { deadlines } from '../../deadlines.ts';
 import { runStep } from '../../leader/node-step.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
-type RemoverParts = Pick<VolumeParts, 'channelTo' | 'ca' | 'proposer'>;
+export interface RemoverParts extends Pick<ControlParts, 'channelTo' | 'proposer'> {
+  readonly ca: Pick<ControlParts['ca'], 'clock'>;
+}
 
 /** Runs a call that deletes files. It is not repeated, because a task may have used the copy since the caller's checks. */
 export function removalStep<Result>(
@@ -40,7 +43,7 @@ export function isLeftover({ State }: Pick<ListedCopy, 'State'>): boolean {
  * @throws ShoalError `failedPrecondition`, `unavailable`
  */
 export async function removeNamed(
-  parts: VolumeParts,
+  parts: ControlParts,
   survey: Survey,
   copies: readonly ListedCopy[],
   signal: AbortSignal,

@@ -18,16 +18,17 @@ import { submitAnyway, type Change } from '../../proposer/submit.ts';
 import { endSeedChange } from '../../stacks/files/tree-changes.ts';
 import { checkAnswered, checkToken, checkUnchanged } from './checks.ts';
 import { isLeftover, listedCopies, removeLeftovers, removeNamed } from './remove-copies.ts';
-import { surveyVolume, type Survey, type VolumeParts } from './survey.ts';
+import { surveyVolume, type Survey } from './survey.ts';
 import { discardChange, listedKept, withPair } from '../../standby/api/remove-pair.ts';
 import { activeStandby } from '../../standby/rules/pairs.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { refuserOf } from '../../operations/ruling.ts';
 import { freshView } from '../../controlapi/fresh-view.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 /** Implements `VolumeApi.remove`. */
 export async function removeVolume(
-  parts: VolumeParts,
+  parts: ControlParts,
   context: RequestContext,
   request: VolumeRequest,
 ): Promise<VolumeRemoval> {
@@ -134,7 +135,7 @@ function whyKept(copy: ListedCopy): string | undefined {
 
 /** The home goes first, so that nothing is lost if its node refuses. The row stays until then, so a failed removal can be repeated. */
 async function removeWhole(
-  parts: VolumeParts,
+  parts: ControlParts,
   context: RequestContext,
   survey: Survey & { readonly row: VolumeRow },
   plan: CopyRemoval,

@@ -1,5 +1,3 @@
-import type { Clock } from '../../../common/ports/clock.ts';
-import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { VolumeQuery } from '../../../proto/ports/volume-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { NodeState, type VolumeCopy } from '../../../proto/gen/objects.ts';
@@ -13,15 +11,10 @@ import { slotsUsing, volumeRow } from '../rules/users.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { SubmitParts } from '../../proposer/submit.ts';
 import { volumeViews, type NodeAnswer } from './volume-views.ts';
 import { deadlines } from '../../deadlines.ts';
-
-export interface VolumeParts extends SubmitParts {
-  readonly channelTo: (nodeId: string) => RpcChannel;
-  readonly ca: { readonly clock: Clock };
-  readonly wallMs: () => number;
-}
+import type { NodeChannels } from '../../leader/node-step.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 /** What the store and the nodes said about one volume. */
 export interface Survey {
@@ -43,7 +36,7 @@ interface CopyQuery extends VolumeQuery {
 
 /** Describes the volumes that `names` selects, after asking the nodes that may have them. */
 export async function surveyVolumes(
-  parts: VolumeParts,
+  parts: ControlParts,
   query: CopyQuery,
   signal: AbortSignal,
 ): Promise<readonly ClusterVolume[]> {
@@ -60,15 +53,11 @@ export async function surveyVolumes(
  * @throws ShoalError `notFound`
  */
 export async function surveyVolume(
-  parts: VolumeParts,
-  {
-    name,
-    measure,
-    also,
-    withKept,
-  }: Omit<CopyQuery, 'names'> & { readonly name: string; readonly also?: NodeRow | undefined },
+  parts: ControlParts,
+  query: Omit<CopyQuery, 'names'> & { readonly name: string; readonly also?: NodeRow | undefined },
   signal: AbortSignal,
 ): Promise<Survey> {
+  const { name, measure, also, withKept } = query;
   const { view } = parts.proposer;
   const row = volumeRow(view, name);
   const nodes = [...holdersOf(view, name), ...(also === undefined ? [] : [also])];
@@ -106,7 +95,7 @@ function holdersOf(view: StoreView, name: string): readonly NodeRow[] {
 
 /** Returns each node's copies, or why it cannot be asked, by node id. */
 export async function askNodes(
-  parts: Pick<VolumeParts, 'channelTo'>,
+  parts: NodeChannels,
   nodes: readonly NodeRow[],
   query: CopyQuery,
   signal: AbortSignal,
@@ -119,7 +108,7 @@ export async function askNodes(
 }
 
 async function askNode(
-  { channelTo }: Pick<VolumeParts, 'channelTo'>,
+  { channelTo }: NodeChannels,
   { id, status }: NodeRow,
   { names = [], measure, digest = false, contents = false }: CopyQuery,
   signal: AbortSignal,

@@ -3,12 +3,13 @@ import { isReporting } from '../../store/node-status.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeNode } from '../rules/copies.ts';
 import { holdsData } from '../rules/vanished.ts';
-import { askNodes, type VolumeParts } from './survey.ts';
+import { askNodes } from './survey.ts';
 import { forkedVolumes, forkError } from '../../controlapi/services/forks.ts';
+import type { NodeChannels } from '../../leader/node-step.ts';
 
 /** Asks the homes, whose reports may lag a minute behind the first write. @throws ShoalError `failedPrecondition` */
 export async function checkNoUnreportedFork(
-  parts: Pick<VolumeParts, 'channelTo'>,
+  parts: NodeChannels,
   view: StoreView,
   spec: ServiceSpec,
   signal: AbortSignal,

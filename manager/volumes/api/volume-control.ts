@@ -25,7 +25,7 @@ import { changeHome } from './change-home.ts';
 import { drainedVolumes } from './drained-volumes.ts';
 import { pruneVolumes } from './prune-volumes.ts';
 import { removeVolume } from './remove-volume.ts';
-import { surveyVolume, surveyVolumes, type VolumeParts } from './survey.ts';
+import { surveyVolume, surveyVolumes } from './survey.ts';
 import { undoRestore } from '../../backups/volume-restore/undo-restore.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
@@ -36,12 +36,13 @@ import { withMasked } from '../../access/stack-tokens/scoped-releases.ts';
 import { volumeProblemsFor, withOwnServices } from '../../access/stack-tokens/scoped-reports.ts';
 import { viewFor } from '../../access/scope/scoped-view.ts';
 import { cancelChange } from './cancel.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
 
 /** The use cases of `shoal volume` that neither move nor back up data. */
 export class VolumeControl implements VolumeApi {
-  readonly #parts: VolumeParts;
+  readonly #parts: ControlParts;
 
-  constructor(parts: VolumeParts) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
   }
 
@@ -130,12 +131,11 @@ export class VolumeControl implements VolumeApi {
     return await changeHome(this.#parts, context, { ...request, name: cleanPath(request.name) });
   }
 
-  async recover(
+  recover(
     context: RequestContext,
     request: VolumeRequest & { readonly from: 'stale' | 'empty' },
   ): Promise<HomeChange> {
-    await freshView(this.#parts, context);
-    return await changeHome(this.#parts, context, { ...request, name: cleanPath(request.name) });
+    return this.adopt(context, request);
   }
 
   async undoRestore(context: RequestContext, request: UndoRequest): Promise<UndoResponse> {

@@ -3,7 +3,6 @@ import { replacedAtMs } from '../../../common/pure/backups/replaced-content.ts';
 import { optionalTime, formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import {
   Conversion,
-  NodeState,
   Table,
   VolumeOperationState,
   type VolumeCopy,
@@ -105,8 +104,7 @@ function copiesAt(node: NodeRow, answer: NodeAnswer | undefined): readonly Found
     return answer.flatMap(({ copy, ...details }) =>
       copy === undefined ? [] : [{ ...details, node, copy, unreachable: undefined }],
     );
-  const unreachable =
-    answer ?? (node.status.state === NodeState.nodeDown ? 'it is down' : undefined);
+  const unreachable = answer ?? (isDown(node) ? 'it is down' : undefined);
   return (node.status.description?.volumes?.copies ?? []).map((copy) => ({
     node,
     copy,
@@ -249,7 +247,7 @@ function homeState(
   copy: VolumeCopy | undefined,
 ): VolumeHomeInfo['State'] {
   if (node === undefined) return 'removed';
-  if (node.status.state === NodeState.nodeDown) return 'down';
+  if (isDown(node)) return 'down';
   // A pair is in the inventory only while it is mounted.
   if (isPaired(row)) return pairReportOf(node, row)?.wait === 'copy-missing' ? 'missing' : 'ready';
   const isStillGone = row.home.vanishedAtMs > 0 && copy?.empty === true;

@@ -1,5 +1,4 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { StreamOpener } from '../../../common/ports/streams.ts';
 import type { VolumeArchiveApi } from '../../../proto/ports/volume-archive-api.ts';
 import { newImportVolumeJob } from '../../../proto/gen/backups.ts';
 import {
@@ -20,10 +19,9 @@ import type { NodeRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { jobNodeOf, NodeJobs } from '../../backups/repository/node-jobs.ts';
+import { jobNodeOf, jobPartsOf, NodeJobs } from '../../backups/repository/node-jobs.ts';
 import { volumeLabels } from '../../backups/volume-restore/restore-runner.ts';
-import type { CaParts } from '../../controlapi/cluster/ca-update.ts';
-import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
+import { submitChange, type Change } from '../../proposer/submit.ts';
 import { earlierImport, exportNode, importNode, perNodeWarnings } from './archive-plan.ts';
 import { stacksOfVolume } from '../../stacks/plan/rules/owners.ts';
 import { checkMayFill } from '../../access/scope/volumes.ts';
@@ -31,22 +29,17 @@ import { restoredPair } from '../../backups/volume-restore/pair-restore.ts';
 import { deadlines } from '../../deadlines.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
 import { onVolumes, readsOf, rulingOn } from '../../operations/ruling.ts';
+import type { ControlParts } from '../../controlapi/control-parts.ts';
+import { freshView } from '../../controlapi/fresh-view.ts';
 
 const taskPollMs = 100;
 
-interface ArchiveControlParts extends SubmitParts {
-  readonly ca: CaParts;
-  readonly wallMs: () => number;
-}
-
 /** The use cases of `shoal volume import` and `export` on one manager, which only relays the bytes. */
 export class ArchiveControl implements VolumeArchiveApi {
-  readonly #parts: ArchiveControlParts;
-  readonly #streams: StreamOpener;
+  readonly #parts: ControlParts;
 
-  constructor(parts: ArchiveControlParts, streams: StreamOpener) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
-    this.#streams = streams;
   }
 
   async importVolume(
@@ -56,8 +49,7 @@ export class ArchiveControl implements VolumeArchiveApi {
   ): Promise<VolumeImport> {
     const { name, stack, dryRun = false } = query;
     const { signal } = context;
-    await this.#parts.proposer.barrier(signal);
-    const { view } = this.#parts.proposer;
+    const view = await freshView(this.#parts, context);
     checkMayFill(view, context.scope, name, stack ?? '');
     const isAdmin = context.role === 'admin';
     const earlier = dryRun ? earlierImport(view, query) : undefined;
@@ -74,7 +66,7 @@ export class ArchiveControl implements VolumeArchiveApi {
       keepsPrivileges: isAdmin,
       pairId: restoredPair(volumeRow(view, name), node.id)?.pairId ?? '',
     });
-    const jobs = this.#jobsOn(node);
+    const jobs = new NodeJobs(jobPartsOf(this.#parts), jobNodeOf(node));
     let isSpent = false;
     async function* upload(): AsyncGenerator<Uint8Array> {
       isSpent = true;
@@ -117,7 +109,8 @@ export class ArchiveControl implements VolumeArchiveApi {
   ): Promise<AsyncIterable<Uint8Array>> {
     await this.#parts.proposer.barrier(signal);
     await this.#awaitStops(query, signal);
-    const jobs = this.#jobsOn(exportNode(this.#parts.proposer.view, query));
+    const source = jobNodeOf(exportNode(this.#parts.proposer.view, query));
+    const jobs = new NodeJobs(jobPartsOf(this.#parts), source);
     const value = { name: query.name, pauses: query.pause === true };
     return await jobs.run((node) => node.export({ kind: 'exportVolume', value }, reading), signal);
   }
@@ -160,10 +153,5 @@ export class ArchiveControl implements VolumeArchiveApi {
       ops: [...(row ? [] : [setHome(view, name, node, nowMs)]), putOperation(name, operation)],
       result: undefined,
     };
-  }
-
-  #jobsOn(node: NodeRow): NodeJobs {
-    const { proposer, ca } = this.#parts;
-    return new NodeJobs({ proposer, streams: this.#streams, clock: ca.clock }, jobNodeOf(node));
   }
 }

@@ -18,40 +18,31 @@ import { cleanPath, describeVolume, isHostPath } from '../rules/policy.ts';
 import { volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { pairsAmong, whyNotTarget } from '../../standby/placement/standby-swap.ts';
-import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
-import {
-  submitAnyway,
-  submitChange,
-  type Change,
-  type SubmitParts,
-} from '../../proposer/submit.ts';
+import { submitAnyway, submitChange, type Change } from '../../proposer/submit.ts';
 import { tiedVolumes } from '../rules/groups/group-volumes.ts';
 import { whyUntrusted } from '../../standby/rules/trust.ts';
 import { standbyName } from '../../standby/rules/pairs.ts';
 import { checkVolumes } from '../transition/check.ts';
 import { cancelChange } from '../api/cancel.ts';
+import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
 
 /** The use cases of `shoal volume move`. */
 export class VolumeMoveControl implements VolumeMoveApi {
-  readonly #parts: SubmitParts;
-  readonly #newId: () => string;
-  readonly #wallMs: () => number;
+  readonly #parts: ControlParts;
 
-  constructor(parts: SubmitParts, newId: () => string, wallMs: () => number) {
+  constructor(parts: ControlParts) {
     this.#parts = parts;
-    this.#newId = newId;
-    this.#wallMs = wallMs;
   }
 
   async begin(context: RequestContext, order: MoveOrder): Promise<VolumeMove> {
     const { proposer } = this.#parts;
-    const id = order.isDryRun ? '' : this.#newId();
+    const id = order.isDryRun ? '' : this.#parts.newServiceId();
     const compute = (view: StoreView): Change<VolumeMove> =>
-      beginChange(view, order, { id, startedAtMs: this.#nowMs(view) }, context);
+      beginChange(view, order, { id, startedAtMs: nowMsOf(this.#parts) }, context);
     await proposer.barrier(context.signal);
     const { ops, result } = compute(proposer.view);
     if (order.isDryRun || ops.length === 0) return result;
@@ -61,16 +52,12 @@ export class VolumeMoveControl implements VolumeMoveApi {
   cancel(context: RequestContext, name: string): Promise<VolumeMove> {
     return submitAnyway(this.#parts, context, (view) => {
       const { id, operation } = findVolume(view, name);
-      const change = cancelChange(view, id, 'move', this.#wallMs());
+      const change = cancelChange(view, id, 'move', this.#parts.wallMs());
       return {
         ...change,
         result: describeMove(view, change.result, operation ?? newVolumeOperation()),
       };
     });
-  }
-
-  #nowMs(view: StoreView): number {
-    return clusterNowMs(view, this.#wallMs());
   }
 }
 

@@ -33,8 +33,6 @@ export class PinnedView extends LiveView {
   }
 
   override tasksOfService(id: ServiceId): readonly TaskRow[] {
-    const tasks = this.#tasks.get(id) ?? super.tasksOfService(id);
-    this.#tasks.set(id, tasks);
-    return tasks;
+    return this.#tasks.getOrInsertComputed(id, () => super.tasksOfService(id));
   }
 }

@@ -96,7 +96,7 @@ class Moves {
     spread.apply(move);
     const { id: taskId, slot, nodeId: fromNodeId } = move.task;
     const planned = newPlannedMove({ taskId, slot, fromNodeId, toNodeId: move.to.id });
-    this.byService.set(spread.service, [...(this.byService.get(spread.service) ?? []), planned]);
+    this.byService.getOrInsert(spread.service, []).push(planned);
     this.#count += 1;
     return true;
   }
@@ -133,7 +133,7 @@ function* evenOutTotals(
   const open = new Map<NodeRow, Targets[]>();
   for (const spread of spreads) {
     const targets = lighterNodes(nodes, spread);
-    for (const node of spread.sources) open.set(node, [...(open.get(node) ?? []), targets]);
+    for (const node of spread.sources) open.getOrInsert(node, []).push(targets);
     yield;
   }
   while (open.size > 0 && !moves.isFull) {

@@ -1,8 +1,9 @@
-import type { Op, Read } from '../../../proto/gen/changeset.ts';
+import type { Read } from '../../../proto/gen/changeset.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { riskId, type RiskKind } from '../../../proto/http/risks.ts';
 import { deleteOp, homeOf, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
+import type { Draft } from '../../store/decider.ts';
 
 const volumeKinds: readonly RiskKind[] = ['volume-no-backup', 'long-pause'];
 
@@ -13,10 +14,7 @@ export function readAcceptance(view: StoreView, id: string): Read {
 }
 
 /** Ends the acceptance of a volume's risks, because its data was removed while its home stays. */
-export function endAcceptances(
-  view: StoreView,
-  name: string,
-): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
+export function endAcceptances(view: StoreView, name: string): Pick<Draft, 'reads' | 'ops'> {
   const ids = volumeKinds.flatMap(
     (kind) => view.row(Table.acceptedRisks, riskId(kind, name))?.id ?? [],
   );

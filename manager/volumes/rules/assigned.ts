@@ -1,5 +1,5 @@
 // What a node is told about the volumes of its tasks, and what its reports change.
-import type { Op, Read } from '../../../proto/gen/changeset.ts';
+import type { Op } from '../../../proto/gen/changeset.ts';
 import { newAssignedVolume, type AssignedVolume } from '../../../proto/gen/dispatcher.ts';
 import { Table, type VolumeInventory } from '../../../proto/gen/objects.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -18,6 +18,7 @@ import { disposablePaths, keepsSlots } from './slots.ts';
 import { activeStandby } from '../../standby/rules/pairs.ts';
 import { perNodeSlots, tasksMounting, volumeRow } from './users.ts';
 import { holdsData } from './vanished.ts';
+import type { Draft } from '../../store/decider.ts';
 
 /** The task's volumes whose home is its node. */
 export function assignedVolumes(view: StoreView, task: TaskRow): AssignedVolume[] {
@@ -83,7 +84,7 @@ export function firstHomes(
   view: StoreView,
   task: TaskRow,
   names: readonly string[],
-): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
+): Pick<Draft, 'reads' | 'ops'> {
   const homeless = names.filter((name) => volumeRow(view, name) === undefined);
   return {
     reads: homeless.flatMap((name) => readVolume(view, name)),

@@ -4,9 +4,9 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
 import { isReporting } from '../../store/node-status.ts';
-import type { NodeRow, TaskRow } from '../../store/rows.ts';
+import type { NodeRow } from '../../store/rows.ts';
 import { seedKey, type TreeRow } from '../../store/tables/file-trees.ts';
-import { isPlaced, isTerminal } from '../../store/task-state.ts';
+import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { adoptionOf } from './adoption.ts';
 import { copiesOf, homeName, homeNode } from './copies.ts';
@@ -48,11 +48,6 @@ function isManager({ lifecycle }: NodeRow): boolean {
 
 export function pendingSeed(view: StoreView, volume: string): TreeRow | undefined {
   return view.rowsBy(Table.fileTrees, seedKey(volume))[0];
-}
-
-/** The tasks that may still need their files. */
-export function openTasksOn(view: StoreView, nodeId: string): readonly TaskRow[] {
-  return view.tasksOfNode(asId(nodeId)).filter((task) => isPlaced(task) && !isTerminal(task));
 }
 
 /** Why the volume cannot get a seed; empty if it has no data anywhere. */

@@ -112,10 +112,14 @@ export function slotsBoundTo(view: StoreView, name: string): readonly SlotUses[]
 
 /** The tasks on a node that mount the volume and have not ended, whatever their service and policy. */
 export function tasksMounting(view: StoreView, name: string, nodeId: string): readonly TaskRow[] {
-  return view
-    .tasksOfNode(asId<'node'>(nodeId))
-    .filter((task) => isPlaced(task) && !isTerminal(task))
-    .filter((task) => usesOfTask(view, task).some((use) => use.name === name));
+  const mounts = (task: TaskRow): boolean =>
+    usesOfTask(view, task).some((use) => use.name === name);
+  return openTasksOn(view, nodeId).filter(mounts);
+}
+
+/** The tasks that may still need their files. */
+export function openTasksOn(view: StoreView, nodeId: string): readonly TaskRow[] {
+  return view.tasksOfNode(asId(nodeId)).filter((task) => isPlaced(task) && !isTerminal(task));
 }
 
 /** The volumes with the same home that services tie to `volume`, itself included, by name. They move together. */

@@ -1,6 +1,5 @@
 // Data that a home had and no longer has, although no user asked for its removal.
 import { lacksData } from '../../../common/pure/volumes/vanished-data.ts';
-import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import {
   CopyState,
   type VolumeCopy,
@@ -18,6 +17,7 @@ import { describeVolume } from './policy.ts';
 import { slotsBoundTo } from './users.ts';
 import { isPaired, pairReportOf } from '../../standby/rules/pairs.ts';
 import { allGivenUp, isOnlyInImages } from '../../standby/rules/stray.ts';
+import type { Draft } from '../../store/decider.ts';
 
 /** Host paths that a reboot may clear. */
 export const temporaryPath: RegExp = /^\/(?:tmp|dev\/shm)(?:\/|$)/;
@@ -89,10 +89,7 @@ function isCurrent({ lineage, generation }: VolumeHome, copy: VolumeCopy | undef
 }
 
 /** Records the user's consent that the volume starts empty. Its snapshots are kept from the retention. */
-export function giveUpData(
-  view: StoreView,
-  { id, home }: VolumeRow,
-): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
+export function giveUpData(view: StoreView, { id, home }: VolumeRow): Pick<Draft, 'reads' | 'ops'> {
   const series = beginSeries(view, id, view.clusterMs);
   const risks = endAcceptances(view, id);
   const givenUpCopyIds = home.standby ? home.givenUpCopyIds : allGivenUp(view, id);

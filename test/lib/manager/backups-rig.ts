@@ -3,7 +3,7 @@ import { onTestFinished } from 'vitest';
 import { systemCalendar } from '../../../common/platform/calendar.ts';
 import { sha256 } from '../../../manager/ca/signer/public-key.ts';
 import { ControlApi } from '../../../manager/api.ts';
-import { ClusterVolumes } from '../../../manager/volumes/cluster-volumes.ts';
+import { leadVolumes } from '../../../manager/volumes/cluster-volumes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import {
   BackupPass,
@@ -160,7 +160,7 @@ export class BackupsRig extends HomesRig {
   #lead() {
     const stop = new AbortController();
     const { proposer, clock, streams } = this;
-    const volumes = new ClusterVolumes({
+    const parts = {
       proposer,
       clock,
       streams,
@@ -171,8 +171,8 @@ export class BackupsRig extends HomesRig {
       newSetId: proposer.newSetId,
       channelTo: () => ({ unary: async () => ({}) }),
       log: new KeptLog(),
-    });
-    this.#term = { stop, ended: volumes.lead(this.fixture.term, stop.signal) };
+    };
+    this.#term = { stop, ended: leadVolumes(parts, this.fixture.term, stop.signal) };
   }
 
   #open({ nodeId, request }, signal) {

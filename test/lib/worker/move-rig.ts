@@ -14,7 +14,7 @@ import { TaskGroup } from '../../../common/run/task-group.ts';
 import { activeOperation, beginOperation } from '../../../manager/volumes/rules/changes.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
-import { ClusterVolumes } from '../../../manager/volumes/cluster-volumes.ts';
+import { leadVolumes } from '../../../manager/volumes/cluster-volumes.ts';
 import {
   newNodeDescription,
   newNodeStatus,
@@ -159,7 +159,7 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
 
   #lead(): void {
     const { proposer } = this;
-    const volumes = new ClusterVolumes({
+    const parts = {
       proposer,
       subscribe: proposer.subscribe,
       newSetId: proposer.newSetId,
@@ -171,7 +171,7 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
       takeBackup: notFaked('takeBackup'),
       clock: this.#clock,
       log: new KeptLog(),
-    });
-    this.#leader.spawn('leader', (signal) => volumes.lead(proposer.fixture.term, signal));
+    };
+    this.#leader.spawn('leader', (signal) => leadVolumes(parts, proposer.fixture.term, signal));
   }
 }

@@ -22,9 +22,8 @@ function setUp(check = {}) {
   const proposer = new StoreProposer(rig.fixture);
   let nowMs = 100_000;
   const newSetId = () => `address-${proposer.newSetId()}`;
-  const control = new AddressControl({ proposer, newSetId, wallMs: () => nowMs }, () => ({
-    unary: async () => newAddressCheck(check),
-  }));
+  const channelTo = () => ({ unary: async () => newAddressCheck(check) });
+  const control = new AddressControl({ proposer, newSetId, wallMs: () => nowMs, channelTo });
   const report = (id, fields = {}) =>
     rig.nodeDescription(id, {
       floating: [

@@ -2,7 +2,6 @@
 import { asId } from '../../../../common/pure/ids.ts';
 import { digestOf } from '../../../../common/pure/images/image-reference.ts';
 import { Table, type ImageVersion } from '../../../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../../../proto/gen/specs.ts';
 import { holdersOfTree, pendingSeed, treesInUse } from '../../../volumes/rules/file-trees.ts';
 import { slotUsesOf } from '../../../volumes/rules/users.ts';
 import type { NodeRow, ServiceRow } from '../../../store/rows.ts';
@@ -38,11 +37,8 @@ export function contentsInUse(view: StoreView): readonly Content[] {
 }
 
 /** What a service needs to start: its trees, the pending seeds of its volumes, and its image if that is pushed. */
-export function contentsOfService(
-  view: StoreView,
-  service: ServiceRow,
-  { name, task }: ServiceSpec = service.current.spec,
-): readonly Content[] {
+export function contentsOfService(view: StoreView, service: ServiceRow): readonly Content[] {
+  const { name, task } = service.current.spec;
   const { trees = [], image = '', pushedImage = false } = task?.container ?? {};
   const seeds = slotUsesOf(view, service)
     .flatMap(({ uses }) => uses)

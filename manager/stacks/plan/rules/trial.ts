@@ -220,18 +220,14 @@ function locate(
 /** The nodes to try for a group's data, the best first. */
 function choicesOf(
   { members, volumes, paths }: Located,
-  {
-    anchor,
-    loads,
-    replaced,
-    survey,
-  }: {
+  given: {
     readonly anchor: NodeRow | undefined;
     readonly loads: Loads;
     readonly replaced: readonly TaskRow[];
     readonly survey: PathSurvey | undefined;
   },
 ): { readonly choices: readonly (NodeRow | undefined)[]; readonly error?: string } {
+  const { anchor, loads, replaced, survey } = given;
   if (volumes.length === 0) return { choices: [undefined] };
   if (survey === undefined || paths.length === 0)
     return { choices: anchor ? [anchor] : leastBusyFirst(loads) };

@@ -4,18 +4,12 @@ import { isInProgress } from '../../../orchestrator/slot/update-state.ts';
 import { clusterRestore } from '../../../store/cluster-restore.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { countsFromMs } from './extensions.ts';
-import type { PartProgress } from './progress.ts';
+import type { Deadline, PartProgress } from './progress.ts';
 import { canaryEndMs } from './release-traffic.ts';
 import { conversionEndMs } from './standby-progress.ts';
 
 /** A rollback gets at least this long, however short the release's timeout was. */
 const rollbackMsMin = 120_000;
-
-export interface Deadline {
-  readonly timeoutMs: number;
-  /** The deadline of one service, or of the whole release. */
-  readonly atMs: (progress?: PartProgress) => number;
-}
 
 /** The timeout starts again after a canary, the copy to a standby, an extension, and the restore of the cluster from a backup. */
 export function deadlineOf(

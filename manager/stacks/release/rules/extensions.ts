@@ -25,10 +25,11 @@ export const extensionStepMs = 30_000;
 /** Ends a transfer that keeps starting over. */
 const transferMsMax = 6 * 3_600_000;
 
-interface Moment {
+export interface Moment {
   readonly view: StoreView;
   readonly stack: StackRow;
   readonly release: Release;
+  /** Cluster time. */
   readonly nowMs: number;
 }
 

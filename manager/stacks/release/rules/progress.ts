@@ -16,13 +16,14 @@ import type { ServiceRow } from '../../../store/rows.ts';
 import type { PartRow } from '../../../store/tables/stacks.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { conditionOf, satisfies, done, failed, ready, type Condition } from './condition.ts';
-import { isFailedOneShot, warmUpIn, type WarmUp } from './exemptions.ts';
+import { isFailedOneShot, warmUpIn } from './exemptions.ts';
 import { isMember, partsOf, serviceOfPart, isChanged } from '../../rules/stack.ts';
 import { standbyCondition } from './standby-progress.ts';
 import { withImpairedNodes } from './impaired-nodes.ts';
 import { skippedNodes } from '../../../lifecycle/update-hold.ts';
 import { withOrderAdvice } from './order-advice.ts';
 import { endRelease } from './end-release.ts';
+import type { Watch } from './condition.ts';
 
 /** Bounds what a verdict adds to the stack's row. */
 const causeLengthMax = 1000;
@@ -130,14 +131,10 @@ function isUndone(
   );
 }
 
-interface Subject {
+interface Subject extends Pick<Watch, 'isRequired' | 'needsEngine' | 'warmUp' | 'nowMs'> {
   readonly part: PartRow;
   readonly service: ServiceRow | undefined;
   readonly runsJobs: boolean;
-  readonly isRequired?: boolean;
-  readonly needsEngine?: boolean;
-  readonly warmUp?: (() => WarmUp) | undefined;
-  readonly nowMs: number;
 }
 
 function judge(view: StoreView, { part, service, runsJobs, ...watch }: Subject): Condition {
@@ -195,13 +192,16 @@ export type ReleaseEvidence = Evidence & {
   readonly refuses?: readonly PartRow[];
 };
 
+export interface Deadline {
+  readonly timeoutMs: number;
+  /** The deadline of one service, or of the whole release. */
+  readonly atMs: (progress?: PartProgress) => number;
+}
+
 /** The evidence of the services that have not settled. Those that are not up come first, so that a verdict names them. */
 export function evidenceOf(
   open: readonly PartProgress[],
-  {
-    timeoutMs,
-    atMs,
-  }: { readonly timeoutMs: number; readonly atMs: (progress: PartProgress) => number },
+  { timeoutMs, atMs }: Deadline,
 ): readonly ReleaseEvidence[] {
   const down = open.filter(({ condition }) => condition?.isUp === false);
   return [...new Set([...down, ...open])].map((one) => ({

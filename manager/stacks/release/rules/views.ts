@@ -151,19 +151,13 @@ function originOf(origin: StackOrigin | undefined): http.StackOrigin | undefined
   return { Remote: remote, Path: path, Commit: commit || undefined, Dirty: isDirty || undefined };
 }
 
-function failureOf({
-  service,
-  cause,
-  timedOut,
-  taskIds,
-  isRemoval,
-}: ReleaseFault): http.ReleaseFailure {
+function failureOf(fault: ReleaseFault): http.ReleaseFailure {
   return {
-    Service: service,
-    Cause: cause,
-    TimedOut: timedOut,
-    TaskIDs: taskIds,
-    Removed: isRemoval || undefined,
+    Service: fault.service,
+    Cause: fault.cause,
+    TimedOut: fault.timedOut,
+    TaskIDs: fault.taskIds,
+    Removed: fault.isRemoval || undefined,
   };
 }
 

@@ -316,12 +316,13 @@ test('an inspection sums the counts of the nodes, and names those with a problem
     });
   }
   const counts = { requests: 3, serverErrors: 1, latencyBuckets: [{ upperMs: 5, count: 2 }] };
-  const routes = new RouteControl({ proposer: rig.proposer }, (id) => ({
+  const channelTo = (id) => ({
     unary: async () => {
       if (id === 'lost') throw new ShoalError('unavailable', 'no session');
       return newNodeRouteReport({ ...counts, problems: id === 'b' ? ['port 81 is taken'] : [] });
     },
-  }));
+  });
+  const routes = new RouteControl({ proposer: rig.proposer, channelTo });
   await configure({ httpPort: 81 });
   await create(shop);
   await create(spec('db'));

@@ -27,7 +27,7 @@ beforeEach(() => {
     return { held };
   };
   const nodes = { channelTo: () => ({ unary }) };
-  builds = new BuildControl({ proposer, newSetId: proposer.newSetId }, nodes);
+  builds = new BuildControl({ proposer, newSetId: proposer.newSetId, ...nodes });
 });
 
 function push(digit, more = {}) {

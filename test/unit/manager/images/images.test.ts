@@ -79,7 +79,7 @@ describe('pushed images', () => {
       wallMs: () => 1,
       ca: { clock: { nowMs: () => nowMs, sleep: async (ms) => void (nowMs += ms) } },
     };
-    const images = new ImageControl(parts, { channelTo: () => ({ unary }), openStream });
+    const images = new ImageControl({ ...parts, channelTo: () => ({ unary }), openStream });
     const push = async (digit, architecture = 'amd64', image = 'docker.io/library/app') => {
       Object.assign(local, {
         imageId: idOf(digit),

@@ -65,7 +65,7 @@ function led() {
     rig.sync();
     await pass();
   };
-  const moves = new VolumeMoveControl(parts, newSetId, () => 1);
+  const moves = new VolumeMoveControl({ ...parts, newServiceId: newSetId, wallMs: () => 1 });
   const context = { actor: { kind: 'node', nodeId: 'n1' }, role: 'admin', traceId: '', signal };
   const move = (nodeRef) => moves.begin(context, { name: 'data', nodeRef, overwrite: false });
   return { rig, pass, handOver, move, fetched };

@@ -63,7 +63,7 @@ function setUp(fields = { check: undefined }) {
     order: (verb, nodeRef = '') =>
       standbys.change(context, { verb, names: ['data'], nodeRef, token: '' }),
     move: (role) =>
-      new VolumeMoveControl(parts, newSetId, wallMs).begin(
+      new VolumeMoveControl({ ...parts, newServiceId: newSetId, wallMs }).begin(
         { ...context, role },
         { name: 'data', nodeRef: 'n2' },
       ),
