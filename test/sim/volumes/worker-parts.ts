@@ -30,13 +30,13 @@ export interface VolumeParts {
   readonly backupStorage: BackupStorage;
 }
 
-/** What a worker needs for volumes. Other runs leave it out, because serving calls costs steps. */
+/** What a worker needs for volumes. Other runs leave it out, because it costs steps. Every worker serves calls. */
 export function volumeParts(
   parts: VolumeParts,
   { life, clock }: { readonly life: Incarnation; readonly clock: Clock },
 ): Partial<WorkerParts> {
   const { node, options, random, backupStorage: storage } = parts;
-  if (options.volumeClients + options.composeSteps === 0) return {};
+  if (options.volumeClients + options.composeSteps === 0) return { callHandlers: [] };
   const latency = random.fork('volumes');
   const { signal } = new AbortController();
   const delay = async (): Promise<void> => {
