@@ -124,7 +124,8 @@ export class StackClients {
     const problems = await checkedProblems(cluster);
     const isDown = role === 'web' ? (await this.page()) === undefined : true;
     if (!isDown || watch.downSinceMs === undefined) return;
-    const isEarly = nowMs - watch.downSinceMs < outageMs + lagMs;
+    // Rare visits must get a second look too.
+    const isEarly = nowMs - watch.downSinceMs < outageMs + Math.max(lagMs, this.#parts.visitMs);
     const isReported = await this.#isReported(role, problems ?? []);
     if (!isReported && isEarly) return;
     watch.downSinceMs = undefined;
