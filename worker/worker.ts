@@ -197,7 +197,10 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       const memoryPressure = watches.memoryWatch?.report;
       const described = parts.describe({ ...description, diskNearlyFull, paths, memoryPressure });
       addressError = addressErrorOf(described);
-      return { ...withFeatures(described, networks, servers), listeners: served.listeners?.report };
+      return {
+        ...withFeatures(described, networks, servers, parts),
+        listeners: served.listeners?.report,
+      };
     },
     heard: parts.heard,
     machine: parts.machine,
@@ -540,15 +543,17 @@ function withFeatures(
   description: NodeDescription,
   networks: NodeNetworks,
   { volumes }: Servers,
+  { peerSockets }: WorkerParts,
 ): NodeDescription {
   const overlayError = networks.overlayError || addressErrorOf(description);
   const overlay = overlayError === '' ? [Capability.overlay] : [];
   const { error, silentTunnels } = networks.encryption;
   const encryptionError = overlayError || error;
   const encryption = encryptionError === '' ? [Capability.encryption] : [];
+  const paths = peerSockets ? [Capability.paths] : [];
   return {
     ...description,
-    capabilities: [...overlay, ...encryption, ...forLastRelease.capabilities],
+    capabilities: [...overlay, ...encryption, ...paths, ...forLastRelease.capabilities],
     volumes: description.engineAvailable ? volumes?.inventory.current : undefined,
     wireguardKey: networks.encryption.publicKey,
     encryptionError,

@@ -7,6 +7,8 @@ export const Capability = {
   overlay: 'overlay',
   /** The node can run encrypted overlay networks: the host has WireGuard and the node has a key. */
   encryption: 'encryption',
+  /** The node has sockets with which it tests its paths to other nodes. Only a simulated node may lack them. */
+  paths: 'paths',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

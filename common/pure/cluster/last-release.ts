@@ -4,7 +4,7 @@
 /** The fields to add to each message. */
 export const forLastRelease = {
   /**
-   * The capabilities besides `overlay` and `encryption`. A leader of 0.7.0 uses a feature only on a node that lists it. None of them depends
+   * The capabilities besides those of `Capability`. A leader of 0.7.0 uses a feature only on a node that lists it. None of them depends
    * on the host: every daemon of 0.7.0 lists them all, except `proxy-rules` while it keeps an older proxy.
    */
   capabilities: [
@@ -29,7 +29,6 @@ export const forLastRelease = {
     'named-routes',
     'networks',
     'one-offs',
-    'paths',
     'plugins',
     'probe-reports',
     'proxy-rules',

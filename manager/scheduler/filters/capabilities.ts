@@ -5,7 +5,7 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { sendsEncrypted } from '../../specs/nodes/mesh.ts';
 import { isPublished } from '../../specs/nodes/paths.ts';
 import type { StoreView } from '../../store/view.ts';
-import { countNodes, type Filter } from './filter.ts';
+import { countNodes, type Filter, type TaskCapability } from './filter.ts';
 
 const features = {
   [Capability.overlay]: { name: 'overlay networks', errorField: 'overlayError' },
@@ -13,11 +13,11 @@ const features = {
 } as const;
 
 /** The capabilities that a node needs to run a task of `spec`. */
-export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly Capability[] {
+export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly TaskCapability[] {
   const overlays = (spec.task?.networks ?? [])
     .flatMap(({ target }) => view.network(asId<'network'>(target))?.spec ?? [])
     .filter(isOverlay);
-  const needed: Capability[] = overlays.length > 0 ? [Capability.overlay] : [];
+  const needed: TaskCapability[] = overlays.length > 0 ? [Capability.overlay] : [];
   const crossesNodes = overlays.length > 0 || isPublished(spec);
   if (overlays.some(isEncrypted) || (crossesNodes && sendsEncrypted(view)))
     needed.push(Capability.encryption);
@@ -25,7 +25,7 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
 }
 
 /** Filter that accepts nodes that advertise `capability`. A node without a description advertises none. */
-export function capabilityFilter(capability: Capability): Filter {
+export function capabilityFilter(capability: TaskCapability): Filter {
   const { name, errorField } = features[capability];
   /** The first error reported by a rejected node. */
   let reason = '';

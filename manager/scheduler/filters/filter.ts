@@ -12,7 +12,7 @@ export interface Demand {
   readonly addresses?: readonly string[];
   /** Drained nodes that may take the task, because their drain waits for it. */
   readonly drainedIds?: readonly string[] | undefined;
-  readonly capabilities: readonly Capability[];
+  readonly capabilities: readonly TaskCapability[];
   readonly plugins: readonly Plugin[];
 }
 
@@ -63,3 +63,6 @@ export interface Filter {
 export function countNodes(nodes: number): string {
   return nodes === 1 ? '1 node' : `${nodes} nodes`;
 }
+
+/** The capabilities that a task can need. */
+export type TaskCapability = Exclude<Capability, 'paths'>;

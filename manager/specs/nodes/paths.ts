@@ -25,7 +25,7 @@ export function provesPaths({ status }: NodeRow): boolean {
   const { capabilities = [], dataPathAddress = '' } = status.description ?? {};
   // Nodes on loopback share one network namespace, in which only one can have a tunnel.
   if (dataPathAddress === '' || dataPathAddress.startsWith('127.')) return false;
-  return capabilities.includes(Capability.overlay);
+  return capabilities.includes(Capability.paths) && capabilities.includes(Capability.overlay);
 }
 
 /** True when every node sends traffic to the tasks. */
