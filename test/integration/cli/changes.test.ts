@@ -150,6 +150,7 @@ test('--json prints lists as the daemon gave them', async () => {
   expect(await printed('node ls --json')).toEqual([]);
   expect(await printed('status --json')).toEqual({
     Addresses: [],
+    Risks: [],
     ClusterName: '',
     Info: infoJson(),
     Nodes: [],

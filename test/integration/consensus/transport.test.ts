@@ -172,7 +172,7 @@ describe('a stranger', () => {
         nodeId: paddedId<'node'>(name),
         incarnation,
         protocolMin: 1,
-        protocolMax: 1,
+        protocolMax: 2,
       }),
     });
   const heartbeat = (from: number, to: number): PeerFrame => {

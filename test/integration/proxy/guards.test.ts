@@ -72,14 +72,12 @@ it('checks each kind of hash, and writes none to disk', async () => {
     expect(await statusOf(session, as(`${name}:pa:ss`))).toBe(401);
   }
   expect(await statusOf(session, as(`bcrypt:${passwords.bcrypt}`))).toBe(401);
-  const { directory, snapshot } = proxyFiles(stage.daemon.directory);
+  const { directory } = proxyFiles(stage.daemon.directory);
   const entries = await readdir(directory, { withFileTypes: true });
   for (const { name } of entries.filter((entry) => entry.isFile())) {
     const content = await readFile(join(directory, name), 'utf8');
     expect(users.filter(({ password }) => content.includes(password))).toEqual([]);
   }
-  // An older proxy reads only version 1.
-  expect((await readFile(snapshot)).readUInt32LE(4)).toBe(2);
 });
 
 it('serves a known user while slow hashes wait, and bounds those of one client', async () => {

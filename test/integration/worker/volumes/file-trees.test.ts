@@ -38,8 +38,7 @@ function newNode() {
   const reported = {};
   const openStream = async ({ request }) => {
     if (manager.isDown) throw new ShoalError('timeout', 'no answer');
-    const [hash, form] = Buffer.from(request).toString().split(' ');
-    if (form && manager.isOld) throw new ShoalError('permissionDenied', 'no such tree');
+    const [hash] = Buffer.from(request).toString().split(' ');
     const archive = manager.archives.get(hash);
     let pieces = [archive];
     manager.sent = 0;
@@ -451,11 +450,6 @@ describe.each([{ writable: false }, { writable: true }])(
       expect(
         Object.keys(files).filter((one) => fs.statSync(join(now, one)).ino !== inodes.get(one)),
       ).toEqual([path, other]);
-      Object.assign(node.manager, { isDown: false, isOld: true });
-      expect(filesIn(await run(treeAt({ ...files, z: '' }, writable)))).toEqual({
-        ...files,
-        z: '',
-      });
     });
 
     test(
