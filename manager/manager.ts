@@ -145,11 +145,12 @@ export class Manager implements AsyncDisposable {
         signal,
       );
     } else if (knownManagers.length > 0) {
+      const isJoining = this.view.cluster() === undefined;
       await this.#awaitCluster(signal);
       // A join completes only once this manager votes. As a learner it adds no fault tolerance, and
       // the user would not know.
       await awaitSignal(this.#votes.promise, signal);
-      if (this.#isBelowFloor) await this.#resign(signal);
+      if (isJoining && this.#isBelowFloor) await this.#resign(signal);
     }
     if (this.view.cluster() === undefined) {
       throw new ShoalError(
