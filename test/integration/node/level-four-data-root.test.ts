@@ -23,6 +23,8 @@ test('a daemon raises the level, and keeps the stops, volumes, previews, tokens 
   const readKey = () => readFile(join(daemon.dataRoot, 'worker', 'wireguard.key'), 'utf8');
   const key = await readKey();
   await startInOwnNetwork(daemon);
+  // A userspace WireGuard outlives the daemon, and its socket would fail the next run.
+  await using _ = { [Symbol.asyncDispose]: () => daemon.ask('POST', '/swarm/leave?force=1') };
   const get = async (path: string): Promise<unknown> => (await daemon.ask('GET', path)).json;
   await goldens.untilNewestLevel(daemon);
   const volumes = JSON.parse((await daemon.shoal('volume', 'ls', '--json')).stdout);
