@@ -219,14 +219,7 @@ export default defineConfig({
         'typescript/no-unsafe-return': 'off',
       },
     },
-    // A function that declares tests is as long as they are.
-    {
-      files: ['test/**/*.test.ts', 'test/e2e/**/*-steps.ts'],
-      rules: {
-        'max-lines': ['error', { max: 650, skipBlankLines: true, skipComments: true }],
-        'max-lines-per-function': 'off',
-      },
-    },
+    { files: ['test/**/*.test.ts'], rules: { 'max-lines-per-function': 'off' } },
     {
       files: ['*.config.ts', 'test/reporter.ts', 'test/tidy/lint-rules.ts'],
       rules: { 'import/no-default-export': 'off' },

@@ -124,8 +124,7 @@ export class StackClients {
     const problems = await checkedProblems(cluster);
     const isDown = role === 'web' ? (await this.page()) === undefined : true;
     if (!isDown || watch.downSinceMs === undefined) return;
-    // Rare visits must get a second look too.
-    const isEarly = nowMs - watch.downSinceMs < outageMs + Math.max(lagMs, this.#parts.visitMs);
+    const isEarly = nowMs - watch.downSinceMs < outageMs + lagMs;
     const isReported = await this.#isReported(role, problems ?? []);
     if (!isReported && isEarly) return;
     watch.downSinceMs = undefined;

@@ -75,6 +75,8 @@ async function pushBusybox(bed: Testbed, host: Host): Promise<string> {
   return image;
 }
 
+const addresses = '--from shoal@example.test --to ops@example.test';
+
 export function nightSteps(cluster: () => { bed: Testbed; swarm: Swarm }): void {
   test(
     'kills at the memory limit outlast ten deploys, restarts and a new leader, and are mailed once',
@@ -94,7 +96,6 @@ export function nightSteps(cluster: () => { bed: Testbed; swarm: Swarm }): void 
       const kills = async () =>
         (await timeline()).filter(({ Code }) => Code === 'task-out-of-memory');
       const { url, mails } = await startMailServer(via);
-      const addresses = '--from shoal@example.test --to ops@example.test';
       await shoal(`notify add oncall --type email ${addresses} ${url}`);
       await shoal('notify update oncall --events failures');
       onTestFinished(async () => {

@@ -12,13 +12,11 @@ const options = { timeout: 2 * heldMs };
 const patiently = { timeout: 60_000, interval: 250 };
 
 export function slowManagerSteps(cluster: () => { bed: Testbed; swarm: Swarm }): void {
-  const docker = async (line: string): Promise<string> =>
-    await cluster()
-      .bed.host(1)
-      .mustDocker(...line.split(' '));
+  const first = (): Host => cluster().bed.host(1);
+  const docker = (line: string): Promise<string> => first().mustDocker(...line.split(' '));
   const tasks = async () => {
     const filters = encodeURIComponent('{"service":["steady"]}');
-    return JSON.parse((await cluster().bed.host(1).api('GET', `/tasks?filters=${filters}`)).text);
+    return JSON.parse((await first().api('GET', `/tasks?filters=${filters}`)).text);
   };
   const running = async () => (await tasks()).filter(({ Status }) => Status.State === 'running');
   const countInLogs = (message: string): number[] =>

@@ -589,11 +589,8 @@ describe('a node that is too old for the level of the cluster', () => {
     await expect(join({ token: managerToken })).rejects.toThrow('upgrade the node first');
     expect(proposer.view.nodes()).toEqual([]);
     expect(await join()).toMatchObject({ role: NodeRole.worker });
-    expect(
-      await join({ token: managerToken, publicKey: keyOf(3), levelMax: floorLevel + 1 }),
-    ).toMatchObject({
-      role: NodeRole.manager,
-    });
+    const newer = { token: managerToken, publicKey: keyOf(3), levelMax: floorLevel + 1 };
+    expect(await join(newer)).toMatchObject({ role: NodeRole.manager });
   });
 
   test('does not join at all if it is older than the last release', async () => {

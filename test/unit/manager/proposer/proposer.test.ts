@@ -232,10 +232,8 @@ describe('proposing', () => {
     await using rig = new ProposerRig();
     const noId = rig.submit({ id: '' });
     const tooNew = rig.submit({ reads: [readBucket('unheardOf', 0)] });
-    const memory = newStackMemory({ names: ['db'] });
-    const aboveLevel = rig.submit({
-      ops: [createOp({ kind: 'stack', value: newStack({ id: 's', memory }) })],
-    });
+    const value = newStack({ id: 's', memory: newStackMemory({ names: ['db'] }) });
+    const aboveLevel = rig.submit({ ops: [createOp({ kind: 'stack', value })] });
     const node = newNode({ id: 'n' });
     const ops = Array.from({ length: limits.setOps + 1 }, () =>
       createOp({ kind: 'node', value: node }),

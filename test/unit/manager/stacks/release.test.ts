@@ -48,15 +48,10 @@ function shop({ migrate = '1', web = '1', ...others } = {}) {
 
 /** Updates the service `web` without a release. */
 async function setImage(rig, image) {
-  const {
-    id,
-    current: { spec, version },
-  } = rig.named('web');
-  const container = { ...spec.task.container, image };
-  await rig.api.updateService(context, id, version, {
-    ...spec,
-    task: { ...spec.task, container },
-  });
+  const { id, current } = rig.named('web');
+  const { spec, version } = current;
+  const task = { ...spec.task, container: { ...spec.task.container, image } };
+  await rig.api.updateService(context, id, version, { ...spec, task });
   rig.run();
 }
 

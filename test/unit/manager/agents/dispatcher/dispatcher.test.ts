@@ -1,7 +1,6 @@
 // Calls the dispatcher as agents do, with encoded messages on virtual time, and checks what it
 // sends them and writes to the store.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { floorLevel } from '../../../../../common/pure/cluster/feature-levels.ts';
 import { asId } from '../../../../../common/pure/ids.ts';
 import { limits } from '../../../../../common/pure/limits.ts';
 import { createOp, deleteOp } from '../../../../../manager/store/ops.ts';
@@ -148,8 +147,7 @@ describe('a session', () => {
     expect((await one.read(one.client.session(hello, one.options))).ended).toBe(
       'failedPrecondition',
     );
-    const description = newNodeDescription({ levelMax: floorLevel - 1 });
-    const old = newSessionRequest({ protocolMin: 1, protocolMax: 1, description });
+    const old = { ...hello, protocolMin: 1, description: newNodeDescription({ levelMax: 6 }) };
     expect((await one.read(one.client.session(old, one.options))).ended).toBe('failedPrecondition');
     rig.stop.abort();
     await rig.clock.settle();
