@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { checkNoUnreportedFork } from '../../../../manager/controlapi/services/forks.ts';
+import { checkNoUnreportedFork } from '../../../../manager/volumes/api/unreported-forks.ts';
 import { withReplicas } from '../../../../manager/store/replicas.ts';
 import { newVolumeCopy } from '../../../../proto/gen/objects.ts';
 import { HomesRig } from '../../../lib/manager/homes-rig.ts';
