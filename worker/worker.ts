@@ -197,10 +197,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       const memoryPressure = watches.memoryWatch?.report;
       const described = parts.describe({ ...description, diskNearlyFull, paths, memoryPressure });
       addressError = addressErrorOf(described);
-      return {
-        ...withFeatures(described, networks, servers, parts),
-        listeners: served.listeners?.report,
-      };
+      return withFeatures(described, networks, { ...servers, ...served }, parts);
     },
     heard: parts.heard,
     machine: parts.machine,
@@ -542,7 +539,7 @@ function addressErrorOf({ dataPathAddress }: NodeDescription): string {
 function withFeatures(
   description: NodeDescription,
   networks: NodeNetworks,
-  { volumes }: Servers,
+  { volumes, listeners }: Servers & Pick<AgentParts, 'listeners'>,
   { peerSockets }: WorkerParts,
 ): NodeDescription {
   const overlayError = networks.overlayError || addressErrorOf(description);
@@ -554,6 +551,7 @@ function withFeatures(
   return {
     ...description,
     capabilities: [...overlay, ...encryption, ...paths, ...forLastRelease.capabilities],
+    listeners: listeners?.report,
     volumes: description.engineAvailable ? volumes?.inventory.current : undefined,
     wireguardKey: networks.encryption.publicKey,
     encryptionError,
