@@ -70,7 +70,7 @@ export class Registry {
       },
       describeBuild: async (reference, signal) => {
         const { RepoDigests, Database } = await engine.inspectImage(reference, signal);
-        const database = Database ?? (RepoDigests[0]?.startsWith('store@') ? 'Redis 7' : '');
+        const database = Database ?? (RepoDigests[0]?.startsWith('store@') ? 'Redis 7.4' : '');
         return { created: '', database, fingerprint: RepoDigests.join() };
       },
     });
