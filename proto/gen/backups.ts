@@ -580,6 +580,14 @@ export interface BackUpVolumeJob {
   readonly isManual: boolean;
   /** For `PASS_STANDBY`. */
   readonly standby: StandbySource | undefined;
+  /** As in `BackupSnapshot`. */
+  readonly set: string;
+  readonly partners: readonly string[];
+  /**
+   * For `PASS_PAUSE`: other jobs share the pause. The node sends one byte and waits for the caller at the same three points as in
+   * `CheckpointJob`. The first answer is the text `ROUND SIZE`: `SIZE` jobs of the set get it on this node, and pause together.
+   */
+  readonly sharesPause: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -599,6 +607,9 @@ export function newBackUpVolumeJob(fields: Partial<BackUpVolumeJob> = {}): BackU
     withoutParent: fields.withoutParent ?? false,
     isManual: fields.isManual ?? false,
     standby: fields.standby,
+    set: fields.set ?? '',
+    partners: fields.partners ?? noItems,
+    sharesPause: fields.sharesPause ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -632,10 +643,13 @@ export function writeBackUpVolumeJob(writer: Writer, value: BackUpVolumeJob): vo
     writeStandbySource(writer, value.standby);
     writer.finish(mark);
   }
+  if (value.set !== '') writer.string(7122, value.set);
+  for (const item of value.partners) writer.string(7130, item);
+  if (value.sharesPause) writer.bool(7136, value.sharesPause);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180, 330];
+const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180, 330, 890, 891, 892];
 
 export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
   const value: Draft<BackUpVolumeJob> = {
@@ -651,6 +665,9 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
     withoutParent: false,
     isManual: false,
     standby: undefined,
+    set: '',
+    partners: noItems,
+    sharesPause: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -695,6 +712,15 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
         reader.leave(outerEnd);
         break;
       }
+      case 7122:
+        value.set = reader.string('set');
+        break;
+      case 7130:
+        value.partners = reader.added('partners', value.partners, reader.string('partners'));
+        break;
+      case 7136:
+        value.sharesPause = reader.bool('sharesPause');
+        break;
       default:
         unknown = reader.skip(tag, backUpVolumeJobFields, unknown);
     }
@@ -1213,6 +1239,8 @@ export interface HousekeepingJob {
   readonly expiredIds: readonly string[];
   /** The last verified snapshot, which stays whatever `keep` says. May be empty. */
   readonly verifiedId: string;
+  /** The sets whose snapshots stay whatever `keep` says. */
+  readonly keptSets: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1226,6 +1254,7 @@ export function newHousekeepingJob(fields: Partial<HousekeepingJob> = {}): House
     nowMs: fields.nowMs ?? 0,
     expiredIds: fields.expiredIds ?? noItems,
     verifiedId: fields.verifiedId ?? '',
+    keptSets: fields.keptSets ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1253,10 +1282,11 @@ export function writeHousekeepingJob(writer: Writer, value: HousekeepingJob): vo
   if (value.nowMs !== 0) writer.uint64(32, value.nowMs, 'HousekeepingJob.nowMs');
   for (const item of value.expiredIds) writer.string(1762, item);
   if (value.verifiedId !== '') writer.string(2002, value.verifiedId);
+  for (const item of value.keptSets) writer.string(7122, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const housekeepingJobFields: readonly number[] = [1, 2, 3, 4, 220, 250];
+const housekeepingJobFields: readonly number[] = [1, 2, 3, 4, 220, 250, 890];
 
 export function readHousekeepingJob(reader: Reader): HousekeepingJob {
   const value: Draft<HousekeepingJob> = {
@@ -1266,6 +1296,7 @@ export function readHousekeepingJob(reader: Reader): HousekeepingJob {
     nowMs: 0,
     expiredIds: noItems,
     verifiedId: '',
+    keptSets: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1291,6 +1322,9 @@ export function readHousekeepingJob(reader: Reader): HousekeepingJob {
         break;
       case 2002:
         value.verifiedId = reader.string('verifiedId');
+        break;
+      case 7122:
+        value.keptSets = reader.added('keptSets', value.keptSets, reader.string('keptSets'));
         break;
       default:
         unknown = reader.skip(tag, housekeepingJobFields, unknown);
@@ -2522,6 +2556,10 @@ export interface BackupSnapshot {
   readonly series: string;
   /** For the cluster's state: the starts of the hashes of its file trees and images, joined by dots. Empty if unknown. */
   readonly needs: string;
+  /** The id of the snapshots that one backup has taken together, each in its volume's repository. May be empty. */
+  readonly set: string;
+  /** The other volumes of the set that the same tasks write to. The snapshot is usable only with theirs. */
+  readonly partners: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2537,6 +2575,8 @@ export function newBackupSnapshot(fields: Partial<BackupSnapshot> = {}): BackupS
     formerId: fields.formerId ?? '',
     series: fields.series ?? '',
     needs: fields.needs ?? '',
+    set: fields.set ?? '',
+    partners: fields.partners ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2562,10 +2602,12 @@ export function writeBackupSnapshot(writer: Writer, value: BackupSnapshot): void
   if (value.formerId !== '') writer.string(1442, value.formerId);
   if (value.series !== '') writer.string(1762, value.series);
   if (value.needs !== '') writer.string(1770, value.needs);
+  if (value.set !== '') writer.string(7122, value.set);
+  for (const item of value.partners) writer.string(7130, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSnapshotFields: readonly number[] = [1, 2, 3, 4, 5, 180, 220, 221];
+const backupSnapshotFields: readonly number[] = [1, 2, 3, 4, 5, 180, 220, 221, 890, 891];
 
 export function readBackupSnapshot(reader: Reader): BackupSnapshot {
   const value: Draft<BackupSnapshot> = {
@@ -2577,6 +2619,8 @@ export function readBackupSnapshot(reader: Reader): BackupSnapshot {
     formerId: '',
     series: '',
     needs: '',
+    set: '',
+    partners: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2605,6 +2649,12 @@ export function readBackupSnapshot(reader: Reader): BackupSnapshot {
         break;
       case 1770:
         value.needs = reader.string('needs');
+        break;
+      case 7122:
+        value.set = reader.string('set');
+        break;
+      case 7130:
+        value.partners = reader.added('partners', value.partners, reader.string('partners'));
         break;
       default:
         unknown = reader.skip(tag, backupSnapshotFields, unknown);

@@ -4,9 +4,9 @@
 // pending snapshot instead: a tiny snapshot that names it and carries its tags, until they can be set.
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../common/pure/backups/snapshot-id.ts';
-import type { BackupSnapshot } from '../../proto/gen/backups.ts';
+import type { BackupSnapshot, BackUpVolumeJob } from '../../proto/gen/backups.ts';
 import type { FileSource, Repository, SavedSnapshot, StoredSnapshot } from './port.ts';
-import { orderOf, timeTags } from './snapshot-tags.ts';
+import { manualTags, orderOf, timeTags } from './snapshot-tags.ts';
 import { deadlines } from '../deadlines.ts';
 
 export const validTag = 'shoal';
@@ -18,11 +18,21 @@ const markerTag = 'shoal-marker';
 const lateTag = 'tagged-late';
 
 /** What a snapshot's `NAME=VALUE` tags record. `ids` is the engine's user namespace mapping. */
-type Fact = 'bytes' | 'file' | 'for' | 'ids' | 'needs' | 'series';
+type Fact = 'bytes' | 'file' | 'for' | 'ids' | 'needs' | 'series' | 'set' | 'with';
 
 /** Returns no tag for an empty value. restic splits tags at commas. */
 export function factTags(name: Fact, value: string): readonly string[] {
   return value === '' ? [] : [`${name}=${asTagValue(value)}`];
+}
+
+/** The tags of a volume's snapshot that its job decides. */
+export function jobTags(job: BackUpVolumeJob): readonly string[] {
+  return [
+    ...factTags('series', job.series),
+    ...factTags('set', job.set),
+    ...factTags('with', job.partners.map(encodeURIComponent).join('+')),
+    ...manualTags(job),
+  ];
 }
 
 export function asTagValue(value: string): string {
@@ -74,6 +84,8 @@ export function describeSnapshot(snapshot: StoredSnapshot): BackupSnapshot {
     fileName: factOf(snapshot, 'file'),
     series: factOf(snapshot, 'series'),
     needs: factOf(snapshot, 'needs'),
+    set: factOf(snapshot, 'set'),
+    partners: factOf(snapshot, 'with').split('+').filter(Boolean).map(decodeURIComponent),
   };
 }
 

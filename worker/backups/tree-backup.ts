@@ -13,11 +13,12 @@ import type { Hold, LocalCopies } from '../volumes/local-copies.ts';
 import { isWorthCopying, pauseLimitMs } from './pause-plan.ts';
 import type { BackupPorts, Repository, SavedSnapshot, TreeSource } from './port.ts';
 import type { ShadowCopy, TreeSurvey } from './shadow-port.ts';
-import { manualTags, standbyTag } from './snapshot-tags.ts';
+import { standbyTag } from './snapshot-tags.ts';
 import {
   commitSnapshot,
   factOf,
   factTags,
+  jobTags,
   openOrCreate,
   pendingTag,
   validOnly,
@@ -41,7 +42,7 @@ export async function treeTags(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { idMapping } = await host.storage(signal);
-  return [...factTags('ids', idMapping), ...factTags('series', job.series), ...manualTags(job)];
+  return [...factTags('ids', idMapping), ...jobTags(job)];
 }
 
 /** One job that backs up a volume's files, from a shadow copy or in two passes over the volume itself. */

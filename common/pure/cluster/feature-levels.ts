@@ -39,6 +39,8 @@ export const featureLevel = {
   passwordTls: 8,
   /** The reason of a timeline entry holds its fields as JSON. */
   entryFields: 8,
+  /** A node pauses once for the backups of several volumes, and tags their snapshots as a set. */
+  backupSets: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevel;
