@@ -1,7 +1,9 @@
 // Which snapshots a retention removes. restic's own rules cannot tell manual snapshots from scheduled ones, and trust every clock.
 import { formatRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import type { KeepPolicy } from '../../proto/gen/backups.ts';
+import { dumpFileName } from './dump-content.ts';
 import type { StoredSnapshot } from './port.ts';
+import { describeSnapshot } from './snapshots.ts';
 import { elapsedOf, isManual } from './snapshot-tags.ts';
 
 const hourMs = 3_600_000;
@@ -34,11 +36,25 @@ export function expiredSnapshots(series: Snapshots, keep: KeepPolicy, nowMs: num
   const kept = new Set([
     ...series.slice(-1),
     ...series.filter(isYoungManual),
+    ...keptBeforeDumps(series),
     ...(periods.some(([rule]) => keep[rule] > 0) ? recent(series) : []),
     ...lastOf(counted.filter(isScheduled), keep.last),
     ...byClock(counted, nowMs).flatMap((group) => keptByPeriod(group, keep)),
   ]);
   return series.filter((each) => !kept.has(each));
+}
+
+/** Only a load shows that a dump is usable. So the last snapshot of files stays, and each dump with over twice the size of every later one. */
+function keptBeforeDumps(series: Snapshots): Snapshots {
+  const kept = series.filter((each) => describeSnapshot(each).fileName === '').slice(-1);
+  let largestBytes = 0;
+  for (const each of series.toReversed()) {
+    const { fileName, sizeBytes } = describeSnapshot(each);
+    if (fileName !== dumpFileName) continue;
+    if (sizeBytes > 2 * largestBytes) kept.push(each);
+    largestBytes = Math.max(largestBytes, sizeBytes);
+  }
+  return kept;
 }
 
 /** The last scheduled snapshot of each period, and the first manual one, which later ones thus cannot displace. */

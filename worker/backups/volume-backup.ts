@@ -7,8 +7,10 @@ import {
   type BackUpVolumeJob,
   type ResticRepository,
 } from '../../proto/gen/backups.ts';
-import { isLiveAt, type Generation, type Hold } from '../volumes/local-copies.ts';
+import { isLiveAt, type Generation } from '../volumes/local-copies.ts';
 import { isHostPath } from '../volumes/users.ts';
+import { dumpFileName, refuseEmpty } from './dump-content.ts';
+import { strictCommand } from './strict-command.ts';
 import type { BackupPorts } from './port.ts';
 import { manualTags } from './snapshot-tags.ts';
 import { factTags, openOrCreate, storeFile } from './snapshots.ts';
@@ -16,9 +18,6 @@ import { TreeBackup, type BackupRun } from './tree-backup.ts';
 import type { VolumeWriters, VolumeWritersParts } from './volume-writers.ts';
 import { requireCommits, saveMemory } from '../volumes/task-databases.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
-
-/** The file in which a snapshot holds a command's output. */
-const dumpFileName = 'dump';
 
 export interface VolumeBackupParts extends BackupPorts, VolumeWritersParts {}
 
@@ -80,7 +79,7 @@ export class VolumeBackup {
     if (task === undefined) throw refused('the task for the backup command does not run');
     const content = (inner: AbortSignal): AsyncIterable<Uint8Array> => {
       hold.report({ text: 'backing up' });
-      return refuseEmpty(containers.output(task.containerId, command, inner), hold);
+      return refuseEmpty(containers.output(task.containerId, strictCommand(command), inner), hold);
     };
     const tags = [...factTags('series', series), ...manualTags({ isManual })];
     const waiting = (text: string): void => hold.report({ text, isWaiting: true });
@@ -105,14 +104,4 @@ export async function settledHome(
   isLiveAt(volume, home);
   if (!isHostPath(home.name)) await files.settle(volume);
   return volume;
-}
-
-/** A command that prints nothing has most likely written its dump to a file. */
-async function* refuseEmpty(dump: AsyncIterable<Uint8Array>, to: Hold): AsyncGenerator<Uint8Array> {
-  let length = 0;
-  for await (const bytes of dump) {
-    to.report({ doneBytes: (length += bytes.length) });
-    yield bytes;
-  }
-  if (length === 0) throw refused('the backup command wrote nothing to its output');
 }

@@ -170,7 +170,7 @@ export interface Taken {
   readonly snapshot: string;
   readonly sizeBytes: number;
   readonly hasFiles?: boolean;
-  /** Why the extra dump is missing. The files count, and the attempt has failed. */
+  /** Why the dump is missing. The files count, and the attempt has failed. */
   readonly dumpError?: ShoalError | undefined;
   readonly pause?: BackupPause | undefined;
   readonly unsaved?: string | undefined;

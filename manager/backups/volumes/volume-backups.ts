@@ -12,6 +12,7 @@ import {
 import { distrustsParent } from '../rules/backup-checks.ts';
 import { backupMethod, extraDumpSeries, recordsFiles } from '../rules/backup-method.ts';
 import { retentionInForce, storedText, type BackupSource, type Taken } from '../rules/backups.ts';
+import { dumpedVolumes } from '../rules/dump-scope.ts';
 import { awaitsLoad } from '../rules/dumps.ts';
 import {
   activeOperation,
@@ -129,7 +130,7 @@ export class VolumeBackups {
       // The files come last, because the newest snapshot is the one that gets restored.
       const extra = await this.#extraDump(now, signal);
       const result = await this.#backUp(now, batches.pop(), signal);
-      return { ...result, ...extra, snapshot: result.snapshots[0]?.id ?? '' };
+      return { ...extra, ...result, snapshot: result.snapshots[0]?.id ?? '' };
     };
     return this.#parts.checks.checked(volume.id, take, signal);
   }
@@ -143,8 +144,7 @@ export class VolumeBackups {
       return { extraDump: (await this.#pass(volume, job, signal)).snapshots[0]?.id };
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
-      const message = `the files are stored, but the dump is not: ${error.message}`;
-      return { dumpError: new ShoalError(error.code, message, { fields: error.fields }) };
+      return { dumpError: dumpErrorOf(error) };
     }
   }
 
@@ -152,7 +152,7 @@ export class VolumeBackups {
     volume: VolumeRow,
     shared: Batch | undefined,
     signal: AbortSignal,
-  ): Promise<BackupResult> {
+  ): Promise<BackupResult & ExtraDump> {
     const begun = activeOperation(volume);
     if (begun?.kind === VolumeOperationKind.operationBackup)
       return await this.#awaitOperation(volume.id, begun.id, signal);
@@ -162,8 +162,7 @@ export class VolumeBackups {
 
     if (mode === 'stop')
       return await this.#awaitOperation(volume.id, await this.#begin(volume.id, signal), signal);
-    if (mode === 'command' && source !== undefined)
-      return await this.#pass(volume, commandJob(this.#view, volume, source), signal);
+    if (mode === 'command' && source !== undefined) return await this.#dump(volume, source, signal);
     if (activeStandby(volume) === undefined)
       return await this.#pass(volume, { pass: BackupPass.passPause }, signal);
     const batch = shared ?? { batchId: volume.id, batchSize: 1 };
@@ -172,6 +171,22 @@ export class VolumeBackups {
       { volume, batch, pass: (node, fields, inner) => this.#pass(volume, fields, inner, node) },
       signal,
     );
+  }
+
+  /** Stores the files if the command fails. Those of a database that spans volumes would not be from one moment. */
+  async #dump(
+    volume: VolumeRow,
+    source: BackupSource,
+    signal: AbortSignal,
+  ): Promise<BackupResult & ExtraDump> {
+    try {
+      return await this.#pass(volume, commandJob(this.#view, volume, source), signal);
+    } catch (error) {
+      const isAlone = dumpedVolumes(this.#view, source).length === 1;
+      if (signal.aborted || !isShoalError(error, 'failedPrecondition') || !isAlone) throw error;
+      const files = await this.#pass(volume, { pass: BackupPass.passPause }, signal);
+      return { ...files, dumpError: dumpErrorOf(error) };
+    }
   }
 
   #pass(
@@ -265,6 +280,10 @@ function leavesGarbage({ backups }: VolumeRow, error: unknown): boolean {
   if (!isShoalError(error)) return false;
   const isOutage = error.code === 'unavailable' && !isShoalError(error.cause, 'timeout');
   return error.code === 'diskFull' || (!isOutage && (backups?.failures ?? 0) >= 2);
+}
+
+function dumpErrorOf({ code, message, fields }: ShoalError): ShoalError {
+  return new ShoalError(code, `the files are stored, but the dump is not: ${message}`, { fields });
 }
 
 function commandJob(

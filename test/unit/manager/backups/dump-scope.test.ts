@@ -96,6 +96,20 @@ describe('an extra dump', () => {
   });
 });
 
+test.each([
+  ['/data', 'files'],
+  ['/data,/uploads', ''],
+])('a failed dump of %s is a failure, and leaves "%s"', async (replaces, stored) => {
+  const rig = await deployed({ replaces, keep: '1' });
+  rig.hooks.command = () => Promise.reject(new ShoalError('failedPrecondition', 'exit 1'));
+  expect(await rig.backUp()).toMatchObject({
+    Failed: true,
+    Error: expect.stringMatching(/exit 1/),
+  });
+  expect(await contents(rig, 'data')).toBe(stored);
+  expect(rig.takeSteps()).not.toContain('forget@n2');
+});
+
 test('uploads for which 0.4.0 stored a dump count as not backed up, until a minute later', async () => {
   const rig = await deployed({ path: pgdata, schedule: '@daily' });
   await rig.pass(120_000);

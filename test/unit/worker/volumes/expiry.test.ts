@@ -18,10 +18,10 @@ class Series {
   }
 
   /** Returns the new snapshots. */
-  take(count, everyMs, isManual = false) {
+  take(count, everyMs, isManual = false, facts = []) {
     return Array.from({ length: count }, () => {
       const timeMs = (this.nowMs += everyMs);
-      const tags = ['shoal', ...manualTags({ isManual }), ...timeTags(this.kept, timeMs)];
+      const tags = ['shoal', ...facts, ...manualTags({ isManual }), ...timeTags(this.kept, timeMs)];
       const snapshot = { id: new Date(timeMs).toISOString(), timeMs, tags };
       const all = validOnly([snapshot, ...this.kept]);
       const expired = expiredSnapshots(all, this.#keep, timeMs);
@@ -98,4 +98,15 @@ describe.each([400 * dayMs, -400 * dayMs])('a clock that is off by %d ms', (offs
       expect(series.take(2, hourMs)).toEqual(series.kept);
     }
   });
+});
+
+test('dumps push out neither the last files nor the last dump of full size', () => {
+  const series = new Series('2');
+  const dumps = (bytes) => series.take(3, dayMs, false, ['file=dump', `bytes=${bytes}`]);
+  const files = series.take(3, dayMs);
+  const full = dumps(9000);
+  const empty = dumps(20);
+  expect(series.kept).toEqual([files[2], full[2], empty[1], empty[2]]);
+  const mended = dumps(8000);
+  expect(series.kept).toEqual([files[2], mended[1], mended[2]]);
 });
