@@ -79,8 +79,10 @@ export const deadlines = {
   digestMs: 4000,
   /** The file system of a pair answers a read. The backup, move or command that needs it then fails. */
   pairReadMs: 60_000,
-  /** Redis writes its dump, before a standby stops waiting for the other volumes. The copy is then taken with a warning. */
+  /** Redis writes its dump for an export or a checkpoint. The copy is then taken with a warning. */
   memorySaveMs: 45_000,
+  /** Redis writes its dump for a backup. The copy is then stored, and the backup fails. */
+  backupSaveMs: 600_000,
   /** A backup's pause ends; `pauseLimitMs` adds time for the work. The containers then continue, and the backup fails. */
   pauseBaseMs: 120_000,
   /** The engine resumes a container after its pause. If the container is still frozen then, its backup or checkpoint fails. */

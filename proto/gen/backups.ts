@@ -588,6 +588,8 @@ export interface BackUpVolumeJob {
    * `CheckpointJob`. The first answer is the text `ROUND SIZE`: `SIZE` jobs of the set get it on this node, and pause together.
    */
   readonly sharesPause: boolean;
+  /** `PASS_PAUSE` and `PASS_FLUSH` may end with `BackupResult.stop_reason`. */
+  readonly mayStop: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -610,6 +612,7 @@ export function newBackUpVolumeJob(fields: Partial<BackUpVolumeJob> = {}): BackU
     set: fields.set ?? '',
     partners: fields.partners ?? noItems,
     sharesPause: fields.sharesPause ?? false,
+    mayStop: fields.mayStop ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -646,10 +649,11 @@ export function writeBackUpVolumeJob(writer: Writer, value: BackUpVolumeJob): vo
   if (value.set !== '') writer.string(7122, value.set);
   for (const item of value.partners) writer.string(7130, item);
   if (value.sharesPause) writer.bool(7136, value.sharesPause);
+  if (value.mayStop) writer.bool(7280, value.mayStop);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180, 330, 890, 891, 892];
+const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180, 330, 890, 891, 892, 910];
 
 export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
   const value: Draft<BackUpVolumeJob> = {
@@ -668,6 +672,7 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
     set: '',
     partners: noItems,
     sharesPause: false,
+    mayStop: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -720,6 +725,9 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
         break;
       case 7136:
         value.sharesPause = reader.bool('sharesPause');
+        break;
+      case 7280:
+        value.mayStop = reader.bool('mayStop');
         break;
       default:
         unknown = reader.skip(tag, backUpVolumeJobFields, unknown);
@@ -2358,6 +2366,8 @@ export interface BackupResult {
   readonly copied: readonly CheckpointVolume[];
   /** For `list_files`. */
   readonly entries: readonly SnapshotEntry[];
+  /** Why only a stop of the tasks gives a complete copy. If it is set, the pass has stored nothing. */
+  readonly stopReason: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2382,6 +2392,7 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     repositoryId: fields.repositoryId ?? '',
     copied: fields.copied ?? noItems,
     entries: fields.entries ?? noItems,
+    stopReason: fields.stopReason ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2436,10 +2447,11 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
     writeSnapshotEntry(writer, item);
     writer.finish(mark);
   }
+  if (value.stopReason !== '') writer.string(7282, value.stopReason);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 20, 40, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 20, 40, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840, 910];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -2460,6 +2472,7 @@ export function readBackupResult(reader: Reader): BackupResult {
     repositoryId: '',
     copied: noItems,
     entries: noItems,
+    stopReason: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2531,6 +2544,9 @@ export function readBackupResult(reader: Reader): BackupResult {
         reader.leave(outerEnd);
         break;
       }
+      case 7282:
+        value.stopReason = reader.string('stopReason');
+        break;
       default:
         unknown = reader.skip(tag, backupResultFields, unknown);
     }

@@ -5711,6 +5711,8 @@ export interface BackupSuccess {
   readonly pause: BackupPause | undefined;
   /** The snapshot is known to hold a volume's files. */
   readonly hasFiles: boolean;
+  /** Why the backup has stopped the tasks although no label asks for that. Needs the feature `automaticStops`. */
+  readonly stopReason: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5727,6 +5729,7 @@ export function newBackupSuccess(fields: Partial<BackupSuccess> = {}): BackupSuc
     state: fields.state,
     pause: fields.pause,
     hasFiles: fields.hasFiles ?? false,
+    stopReason: fields.stopReason ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -5765,10 +5768,11 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
     writer.finish(mark);
   }
   if (value.hasFiles) writer.bool(3520, value.hasFiles);
+  if (value.stopReason !== '') writer.string(7282, value.stopReason);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSuccessFields: readonly number[] = [1, 2, 3, 40, 110, 200, 220, 240, 440];
+const backupSuccessFields: readonly number[] = [1, 2, 3, 40, 110, 200, 220, 240, 440, 910];
 
 export function readBackupSuccess(reader: Reader): BackupSuccess {
   const value: Draft<BackupSuccess> = {
@@ -5781,6 +5785,7 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
     state: undefined,
     pause: undefined,
     hasFiles: false,
+    stopReason: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5821,6 +5826,9 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
       }
       case 3520:
         value.hasFiles = reader.bool('hasFiles');
+        break;
+      case 7282:
+        value.stopReason = reader.string('stopReason');
         break;
       default:
         unknown = reader.skip(tag, backupSuccessFields, unknown);

@@ -81,10 +81,6 @@ export const riskKinds = {
     when: 'All replicas of a service run on one node, and would stop with it. This happens after the other nodes have been down. [`shoal rebalance`](../guides/nodes.md#rebalancing) can spread the replicas again.',
     until: 'the service is removed',
   },
-  'backup-unsaved': {
-    when: 'Redis or Valkey could not save its data to disk before the last backup of its volume. That backup may lack the latest writes.',
-    until: 'the volume is removed',
-  },
   'long-pause': {
     when: 'The last backup of a volume [paused its containers](restore.md#the-pause) for 5 seconds or more. They answered no request during that time.',
     until: 'the volume is removed',

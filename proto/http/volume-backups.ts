@@ -79,6 +79,8 @@ export interface BackupStatus {
         readonly Time: string;
         readonly Size: number;
         readonly Pause?: BackupPauseInfo | undefined;
+        /** Why Shoal stopped the tasks instead of pausing them. */
+        readonly StopReason?: string | undefined;
       }
     | undefined;
   /** Why old snapshots and unused data were not removed after the latest backup. */

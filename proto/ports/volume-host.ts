@@ -109,6 +109,13 @@ export interface PathHost {
 
 export type FoundDatabase = Pick<SeenDatabase, 'database' | 'path' | 'isServer'>;
 
+export interface SaveOutcome {
+  /** Why the server's files lack its latest writes, or empty. */
+  readonly why: string;
+  /** Set if the server cannot be asked to save: why a stop would not save either, or empty. */
+  readonly stopObstacle?: string;
+}
+
 /** The databases in a node's containers. SQLite keeps commits in `FILE-wal`, which stays in a container that mounts only `FILE`. */
 export interface DatabaseHost {
   /** Looks at a limited number of a running container's processes and files. */
@@ -119,13 +126,15 @@ export interface DatabaseHost {
     volume: HostVolume,
     signal: AbortSignal,
   ): Promise<string | undefined>;
-  /** Has the container's Redis or Valkey save, if it does so to that volume. Returns `BackupResult.unsaved`, also when `signal` ends the wait. */
+  /** Has the container's Redis or Valkey save, if it does so to that volume. Has an outcome also when `signal` ends the wait. */
   save?(
     containerId: string,
     volume: string,
     signal: AbortSignal,
     isDryRun: boolean,
-  ): Promise<string | undefined>;
+  ): Promise<SaveOutcome | undefined>;
+  /** When the volume's newest complete dump of a Redis or Valkey was begun, by the wall clock. */
+  dumpedAtMs?(volume: HostVolume, signal: AbortSignal): Promise<number | undefined>;
   /** Keeps hold of the files that a running container mounts, so that `checkpoint` still has one that is replaced on the host. */
   hold?(containerId: string, pid: number, signal: AbortSignal): Promise<Disposable>;
   /** Writes an exited container's logs to their files. If another process has used or replaced a file, it sets a copy of both aside instead. */

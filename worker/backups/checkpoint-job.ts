@@ -6,7 +6,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { awaitWithin } from '../../common/run/deadline.ts';
 import { newBackupResult, type BackupResult, type CheckpointJob } from '../../proto/gen/backups.ts';
-import type { HostVolume } from '../../proto/ports/volume-host.ts';
+import type { HostVolume, SaveOutcome } from '../../proto/ports/volume-host.ts';
 import { deadlines } from '../deadlines.ts';
 import { requireCommits, saveMemory } from '../volumes/task-databases.ts';
 import {
@@ -50,7 +50,7 @@ export class Checkpoints {
       '';
     const asked = job.volumes.map(async (one) => ({
       ...one,
-      unsaved: await saveMemory(this.#parts, one.name, signal, { isDryRun: true }),
+      unsaved: (await saveMemory(this.#parts, one.name, signal, { isDryRun: true }))?.why,
     }));
     return newBackupResult({ obstacle, copied: await Promise.all(asked) });
   }
@@ -101,7 +101,7 @@ export class Checkpoints {
     const copied = fills.map(({ home, survey: { sizeBytes } }, at) => ({
       ...home,
       sizeBytes,
-      unsaved: unsaved[at],
+      unsaved: unsaved[at]?.why,
     }));
     return newBackupResult({ copied, pausedMs });
   }
@@ -111,7 +111,7 @@ export class Checkpoints {
     { job, fills, ...attempt }: Attempt & { job: CheckpointJob; fills: readonly Fill[] },
     stream: ByteStream,
     signal: AbortSignal,
-  ): Promise<{ pausedMs: number; unsaved: readonly (string | undefined)[] }> {
+  ): Promise<{ pausedMs: number; unsaved: readonly (SaveOutcome | undefined)[] }> {
     const parts = this.#parts;
     const { limits } = attempt;
     let pausedMs = 0;
@@ -120,7 +120,7 @@ export class Checkpoints {
     // The wait for room says nothing about the speed of copying.
     const askedMs = parts.clock.nowMs();
     let waitedMs = Infinity;
-    let unsaved: readonly (string | undefined)[] = [];
+    let unsaved: readonly (SaveOutcome | undefined)[] = [];
     const durationMs = Math.min(deadlines.memorySaveMs, limits.copy / 3);
     const options = {
       ...(job.isDemanded

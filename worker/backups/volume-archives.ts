@@ -70,7 +70,7 @@ export class VolumeArchives {
     return copies.hold(name, options, stream.signal, async ({ signal }) => {
       const volume = await this.#wholeCopy(name, signal);
       await requireCommits(copies.host, volume, signal);
-      const Unsaved = (await saveMemory(this.#parts, name, signal)) || undefined;
+      const Unsaved = (await saveMemory(this.#parts, name, signal))?.why || undefined;
       const before = await copies.host.measure(volume, signal);
       // With clean pages, every later write changes a timestamp, also one through `mmap`.
       await copies.host.flush(volume, signal);

@@ -16,7 +16,7 @@ import { manualTags } from './snapshot-tags.ts';
 import { factTags, openOrCreate, storeFile } from './snapshots.ts';
 import { TreeBackup, type BackupRun } from './tree-backup.ts';
 import type { VolumeWriters, VolumeWritersParts } from './volume-writers.ts';
-import { requireCommits, saveMemory } from '../volumes/task-databases.ts';
+import { PendingWrites } from './pending-writes.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
 
 export interface VolumeBackupParts extends BackupPorts, VolumeWritersParts {}
@@ -25,10 +25,12 @@ export interface VolumeBackupParts extends BackupPorts, VolumeWritersParts {}
 export class VolumeBackup {
   readonly #parts: VolumeBackupParts;
   readonly #writers: VolumeWriters;
+  readonly #pending: PendingWrites;
 
   constructor(parts: VolumeBackupParts, writers: VolumeWriters) {
     this.#parts = parts;
     this.#writers = writers;
+    this.#pending = new PendingWrites(parts);
   }
 
   run(access: ResticRepository, job: BackUpVolumeJob, signal: AbortSignal): Promise<BackupResult> {
@@ -36,11 +38,10 @@ export class VolumeBackup {
     const options = { activity: 'backing up', preempt: false };
     return copies.hold(job.name, options, signal, async (hold) => {
       const volume = await settledHome(this.#parts, job, hold.signal);
-      if (job.pass !== BackupPass.passCommand && job.pass !== BackupPass.passWarm)
-        await requireCommits(copies.host, volume, hold.signal);
       const run = { repository: this.#parts.repository(access), volume, hold };
       if (job.pass === BackupPass.passCommand) return await this.#storeOutput(run, job);
-      const unsaved = await saveMemory(this.#parts, job.name, hold.signal);
+      const { unsaved, stopReason } = await this.#pending.save(job, volume, hold.signal);
+      if (stopReason !== undefined) return newBackupResult({ stopReason });
       if (job.pass === BackupPass.passFlush)
         return { ...(await this.#flush(access, run)), unsaved };
       const paths = isHostPath(job.name) ? copies.host.paths : undefined;

@@ -14,7 +14,12 @@ import {
 } from '../../proto/gen/objects.ts';
 import { MountType } from '../../proto/gen/specs.ts';
 import type { LayerDatabases } from '../../proto/ports/container-probe.ts';
-import type { DatabaseHost, HostVolume, VolumeHost } from '../../proto/ports/volume-host.ts';
+import type {
+  DatabaseHost,
+  HostVolume,
+  SaveOutcome,
+  VolumeHost,
+} from '../../proto/ports/volume-host.ts';
 import { deadlines } from '../deadlines.ts';
 import { mounts, writesTo } from './users.ts';
 
@@ -184,24 +189,33 @@ export function mayMountFile({ spec }: Assignment): boolean {
   );
 }
 
-/** @throws ShoalError if a copy of the volume would lack commits that lie in a running container */
+/** Says which commits a copy of the volume would lack, because they lie in a running container. */
+export async function pendingCommits(
+  host: VolumeHost,
+  volume: HostVolume,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (host.databases === undefined) return undefined;
+  for (const user of await host.users(signal)) {
+    if (!user.isRunning || !mounts(user, volume.name)) continue;
+    const wal = await host.databases.pendingWal(user.containerId, volume, signal);
+    if (wal !== undefined)
+      return `${volume.name} lacks the commits that SQLite keeps in ${wal}, inside the container ${user.containerName}`;
+  }
+  return undefined;
+}
+
+/** @throws ShoalError if there are `pendingCommits` */
 export async function requireCommits(
   host: VolumeHost,
   volume: HostVolume,
   signal: AbortSignal,
 ): Promise<void> {
-  if (host.databases === undefined) return;
-  for (const user of await host.users(signal)) {
-    if (!user.isRunning || !mounts(user, volume.name)) continue;
-    const wal = await host.databases.pendingWal(user.containerId, volume, signal);
-    if (wal === undefined) continue;
-    throw lastingRefusal(
-      `${volume.name} lacks the commits that SQLite keeps in ${wal}, inside the container ${user.containerName}: stop the service first, which saves them; for backups, set its label shoal.backup.mode=stop`,
-    );
-  }
+  const lack = await pendingCommits(host, volume, signal);
+  if (lack !== undefined) throw lastingRefusal(`${lack}: stop the service first, which saves them`);
 }
 
-/** Has the servers that keep the volume's data in memory save it. Returns `BackupResult.unsaved`: no failure prevents the copy. */
+/** Has the servers that keep the volume's data in memory save it. No failure prevents the copy. Undefined if it finds no server. */
 export async function saveMemory(
   { copies: { host }, clock }: { copies: { host: VolumeHost }; clock: Clock },
   name: string,
@@ -210,20 +224,23 @@ export async function saveMemory(
     durationMs = deadlines.memorySaveMs,
     isDryRun = false,
   }: { durationMs?: number; isDryRun?: boolean } = {},
-): Promise<string | undefined> {
+): Promise<SaveOutcome | undefined> {
   if (host.databases?.save === undefined) return undefined;
   const users = (await host.users(signal)).filter((one) => one.isRunning && writesTo(one, name));
   const late = `it did not save within ${durationMs / 1000} s`;
   const limit = { clock, durationMs, signal, error: () => new ShoalError('timeout', late) };
   const saves = users.map(({ containerId }) =>
     withDeadline(limit, async (timed) => {
-      const why = await host.databases
+      const outcome = await host.databases
         ?.save?.(containerId, name, timed, isDryRun)
         .catch(() => undefined);
-      return why && timed.aborted ? late : why;
+      return outcome?.why && timed.aborted ? { why: late } : outcome;
     }),
   );
   const results = await Promise.all(saves);
   signal.throwIfAborted();
-  return results.find(Boolean) ?? (users.length === 0 || results.includes('') ? '' : undefined);
+  if (users.length === 0) return { why: '' };
+  const failed = results.filter((one) => one?.why);
+  // One server that a stop would not save rules the stop out.
+  return failed.find((one) => one?.stopObstacle !== '') ?? failed[0] ?? results.find(Boolean);
 }

@@ -73,6 +73,8 @@ export async function runVolumeBackup(
     context.out('It holds the files. A second snapshot holds the output of the backup command.\n');
   const held = Last.Pause?.Method === 'standby' ? 'Writes were held' : 'The containers were paused';
   if (Last.Pause !== undefined) context.out(`${held} for ${printable(Last.Pause.Text)}.\n`);
+  if (Last.StopReason !== undefined)
+    context.out(`The tasks were stopped and started again: ${printable(Last.StopReason)}.\n`);
   if (Last.Size === 0)
     context.err(
       `WARNING: the snapshot holds no data: check that the service has saved its data to ${printable(name)}, and back up again\n`,

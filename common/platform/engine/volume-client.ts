@@ -30,6 +30,9 @@ export interface ContainerStart {
   readonly words: readonly string[];
   readonly env: readonly string[];
   readonly directory: string;
+  /** Empty for the default. */
+  readonly stopSignal: string;
+  readonly stopSeconds: number;
   /** The volume or host path at each path of the container. */
   readonly sources: ReadonlyMap<string, readonly string[]>;
 }
@@ -110,6 +113,8 @@ export class EngineVolumeClient {
       words: [textOf(body, 'Path'), ...textsOf(body, 'Args')].map((word) => word || '""'),
       env: textsOf(config, 'Env'),
       directory: textOf(config, 'WorkingDir'),
+      stopSignal: textOf(config, 'StopSignal'),
+      stopSeconds: Number(member(config, 'StopTimeout') ?? 10),
       sources: new Map(mounts.map((one) => [textOf(one, 'Destination'), sourcesOf([one])])),
     };
   }

@@ -33,6 +33,8 @@ export const featureLevel = {
   databaseReturns: 8,
   /** A backup of the cluster records the number of its API tokens. */
   revocationBackups: 8,
+  /** A backup stops the tasks if a pause would miss writes, and records why. */
+  automaticStops: 8,
   /** The label by which a route is open on purpose. */
   openRoutes: 8,
   /** A new or changed route with a password is served over plain HTTP only with `tls: off`. */

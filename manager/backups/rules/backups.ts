@@ -170,10 +170,11 @@ export interface Taken {
   readonly snapshot: string;
   readonly sizeBytes: number;
   readonly hasFiles?: boolean;
-  /** Why the dump is missing. The files count, and the attempt has failed. */
+  /** Why the dump is missing, or a database's latest writes. The files count, and the attempt has failed. */
   readonly dumpError?: ShoalError | undefined;
   readonly pause?: BackupPause | undefined;
   readonly unsaved?: string | undefined;
+  readonly stopReason?: string;
   readonly storageHost?: string;
   readonly storageNode?: StorageNode | undefined;
   /** It stands in for the early first backup, but not for a scheduled one that has become due meanwhile. */
@@ -221,6 +222,7 @@ export function afterAttempt(
     hasFiles: result.hasFiles === true,
     state: result.state,
     unsaved: result.unsaved,
+    stopReason: result.stopReason ?? '',
     atMs: endedAtMs,
   };
   const outcome = result.dumpError ? failed : { failedAtMs: 0, failures: 0 };

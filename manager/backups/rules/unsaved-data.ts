@@ -1,4 +1,5 @@
 // Databases whose latest writes are only in memory, where a copy of their files misses them.
+import { refused, type ShoalError } from '../../../common/pure/errors.ts';
 import { unsavedAdvice } from '../../../common/pure/volumes/data-advice.ts';
 import { databaseOfImage, needsNoSave } from '../../../common/pure/volumes/databases.ts';
 import type { CheckpointVolume } from '../../../proto/gen/objects.ts';
@@ -15,6 +16,14 @@ export function unsavedDataWarning(
   const command = saveCommand(view, name);
   // The remedy is not `--appendonly yes`: with it, Redis ignores an existing dump.rdb and starts empty.
   return command && unsavedAdvice(name, `its node did not ask it to save, as "${command}" does`);
+}
+
+/** The failure of a backup for which the node has reported `BackupResult.unsaved`. */
+export function unsavedError(why: string | undefined): ShoalError | undefined {
+  if (!why) return undefined;
+  return refused(
+    `the snapshot is stored, but lacks the writes since Redis or Valkey last saved, because ${why}. Let Shoal run BGSAVE, or run "CONFIG SET appendonly yes" and then add that setting to the server's configuration`,
+  );
 }
 
 /** Undefined unless a Redis or Valkey writes to the volume and may have no append-only file. */

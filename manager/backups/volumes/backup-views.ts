@@ -31,6 +31,7 @@ export function backupStatus(
       Time: formatRfc3339(success.atMs),
       Size: success.sizeBytes,
       Pause: success.pause && describePause(success.pause),
+      StopReason: success.stopReason || undefined,
     },
     Failed: state.failures > 0,
     Error: errorWithOutput(state),

@@ -3,6 +3,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import { shortList } from '../../../common/pure/text/phrases.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import type { DefaultSchedule } from '../../../proto/http/volume-backups.ts';
+import { expectsStop } from '../rules/automatic-stop.ts';
 import { backupCoverage, exclusions } from '../rules/backup-coverage.ts';
 import {
   backupRepository,
@@ -24,7 +25,7 @@ export function defaultScheduleView(view: StoreView): DefaultSchedule | undefine
     .filter(({ isOwn }) => !isOwn)
     .map(({ volume, mode, services, exclusion }) => ({
       Name: volume.id,
-      Mode: mode,
+      Mode: mode === 'pause' && expectsStop(view, volume) ? 'stop' : mode,
       Services: services.map(({ current }) => current.spec.name).toSorted(),
       LeftOut: exclusion && exclusions[exclusion],
     }))

@@ -69,6 +69,7 @@ async function onStandby(
   signal: AbortSignal,
 ): Promise<BackupResult | string> {
   const flushed = await pass(home, { pass: BackupPass.passFlush }, signal);
+  if (flushed.stopReason !== '') return flushed;
   const { repositoryId, storageHost, unsaved } = flushed;
   if (home.standby === undefined || storageHost === 'localhost')
     return "the repository is on the home's own disk";

@@ -9,11 +9,13 @@ import {
   newBackupPause,
   type BackupPause,
 } from '../../../proto/gen/objects.ts';
+import { mayStop } from '../rules/automatic-stop.ts';
 import { distrustsParent } from '../rules/backup-checks.ts';
 import { backupMethod, extraDumpSeries, recordsFiles } from '../rules/backup-method.ts';
 import { retentionInForce, storedText, type BackupSource, type Taken } from '../rules/backups.ts';
 import { dumpedVolumes } from '../rules/dump-scope.ts';
 import { awaitsLoad } from '../rules/dumps.ts';
+import { unsavedError } from '../rules/unsaved-data.ts';
 import {
   activeOperation,
   beginOperation,
@@ -77,15 +79,16 @@ export class VolumeBackups {
       sizeBytes: snapshot.sizeBytes,
       ...reportedStorage(this.#view, result, volume.home.nodeId),
       hasFiles: recordsFiles(snapshot),
-      dumpError: result.dumpError,
+      dumpError: result.dumpError ?? unsavedError(result.unsaved),
       pause,
       unsaved: result.unsaved && storedText(result.unsaved),
+      stopReason: storedText(result.stopReason),
       isManual,
     };
     if (result.extraDump !== undefined)
       await this.#tidy(volume.id, { expires: true, series: extraDumpSeries(volume) }, signal);
     // The last good dump may be in the series of the files, from when it replaced them.
-    const expires = result.dumpError === undefined;
+    const expires = taken.dumpError === undefined;
     return { ...taken, ...(await this.#tidy(volume.id, { expires }, signal)) };
   }
 
@@ -159,10 +162,20 @@ export class VolumeBackups {
     const vanished = whichVanished(this.#view, [volume]);
     if (vanished !== undefined) throw refused(vanished);
     const { mode, source } = backupMethod(this.#view, volume.id);
-
-    if (mode === 'stop')
-      return await this.#awaitOperation(volume.id, await this.#begin(volume.id, signal), signal);
     if (mode === 'command' && source !== undefined) return await this.#dump(volume, source, signal);
+    const paused = mode === 'stop' ? undefined : await this.#backUpPaused(volume, shared, signal);
+    if (paused?.stopReason === '') return paused;
+    const id = await this.#begin(volume.id, signal);
+    const stopped = await this.#awaitOperation(volume.id, id, signal);
+    return { ...stopped, stopReason: paused?.stopReason ?? '' };
+  }
+
+  /** Stores nothing if the result has a `stopReason`. */
+  async #backUpPaused(
+    volume: VolumeRow,
+    shared: Batch | undefined,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
     if (activeStandby(volume) === undefined)
       return await this.#pass(volume, { pass: BackupPass.passPause }, signal);
     const batch = shared ?? { batchId: volume.id, batchSize: 1 };
@@ -204,7 +217,7 @@ export class VolumeBackups {
     const withoutParent = distrustsParent(volume.backups);
     const attempt = (client: NodeBackupClient, inner: AbortSignal): Promise<BackupResult> => {
       if (wasInterrupted(this.#view, volume)) throw refused('other work on the volume took over');
-      return client.backUp({ ...job, withoutParent }, inner);
+      return client.backUp({ ...job, withoutParent, mayStop: mayStop(this.#view, volume) }, inner);
     };
     return jobs.run(attempt, signal, {
       repeat: node === home ? 'bounded' : 'never',

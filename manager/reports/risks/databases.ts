@@ -83,7 +83,7 @@ function seenRisks(view: StoreView, service: ServiceRow): readonly RiskFinding[]
           instance: service.id,
           cause: `service ${spec.name} ${containerCause(found)}${others.map(({ database, path }) => `; the same holds for its ${database} data in ${path}`).join('')}`,
           remedy: found.mount
-            ? `${walRemedy(found)}; until then, backups need the label shoal.backup.mode=stop`
+            ? walRemedy(found)
             : `dump the data first, because this starts the database empty: ${mountRemedy(view, spec, found.directory)}${others.length > 0 ? ', and likewise for the other paths' : ''}; until then, or until you accept this risk, the container neither sleeps nor leaves its node`,
         },
   );

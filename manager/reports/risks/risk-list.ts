@@ -17,7 +17,6 @@ import { sharedNameRisks } from './node-names.ts';
 import { oldResticRisks } from './old-restic.ts';
 import { oneNodeRisks } from './one-node.ts';
 import { pauseRisks } from './pauses.ts';
-import { unsavedRisks } from './unsaved.ts';
 import { repositoryRisks } from './repository.ts';
 import { openAllowRisks, sharedHostRisks } from './stack-tokens.ts';
 import { tiedReplicaRisks } from './tied-replicas.ts';
@@ -46,7 +45,6 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   tiedReplicaRisks,
   crowdedReplicaRisks,
   pauseRisks,
-  unsavedRisks,
 ];
 
 const kinds = Object.keys(riskKinds);

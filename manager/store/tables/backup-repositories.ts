@@ -8,6 +8,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
+import { backupsLevel } from './volumes.ts';
 
 /** The location of the backups with its credentials, and the state of the cluster's own backups. */
 export interface BackupRepositoryRow extends BaseRow {
@@ -41,6 +42,7 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
         field: 'backups',
         property: 'backups',
         versionProperty: 'statusVersion',
+        levelOf: backupsLevel,
         isDeletable: true,
       },
       {

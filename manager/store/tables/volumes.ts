@@ -6,6 +6,7 @@ import {
   type VolumeHome,
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
+import { levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -34,6 +35,7 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       field: 'operation',
       property: 'operation',
       versionProperty: 'desiredVersion',
+      levelOf: ({ restored }: VolumeOperation) => backupsLevel({ success: restored }),
       isDeletable: true,
     },
     {
@@ -50,11 +52,16 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       field: 'backups',
       property: 'backups',
       versionProperty: 'statusVersion',
+      levelOf: backupsLevel,
       isDeletable: true,
     },
   ],
   keys: ({ home }) => [homeKey(home.nodeId)],
 });
+
+export function backupsLevel({ success }: Pick<BackupState, 'success'>): number {
+  return levelNeeded({ automaticStops: Boolean(success?.stopReason) });
+}
 
 /** Identifies the snapshots of the volume's present data. The retention applies only to them. */
 export function seriesOf(volume: Pick<Volume, 'backups' | 'createdAtMs'>): string {

@@ -87,7 +87,7 @@ export class Programs {
       node.volumes.contents = async (volume) => this.#contents(node, volume);
       node.volumes.databases = {
         find: async (pid) => this.#databasesOf(node, pid),
-        save: async () => '',
+        save: async () => ({ why: '' }),
         pendingWal: async () => undefined,
         checkpoint: async () => undefined,
         setAside: async () => [],

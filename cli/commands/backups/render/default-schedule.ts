@@ -26,6 +26,7 @@ export function renderDefaultSchedule(given: DefaultSchedule): string {
     Keep === 'all'
       ? 'It keeps every snapshot. To limit that, run "shoal volume repository set --keep 7d,4w,6m".'
       : `It keeps the snapshots of ${Keep}.`,
+    'If a database saves its data only when it stops, the backup stops it instead of pausing it.',
     `Data without a backup gets its first one after a minute. To leave a service out, label it ${BackupLabel.schedule}=none.`,
   ];
   return printableLines(lines);

@@ -307,7 +307,8 @@ const data: KeyTexts = {
   'backup.mode': {
     about:
       'Says how a backup gets consistent data. `pause` freezes the containers for a moment. `stop` stops them, for a program whose files are usable only after a clean shutdown. `command` saves the output of `backup.command`.',
-    default: '`command` if the service has `backup.command`, and otherwise `pause`',
+    default:
+      '`command` if the service has `backup.command`, and otherwise `pause`, or `stop` if a pause would miss writes that a stop saves',
     example: 'backup: { schedule: "@daily", mode: stop }',
   },
   'backup.command': {

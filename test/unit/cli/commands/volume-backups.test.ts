@@ -111,6 +111,10 @@ test.each([
     { Error: '', Last: { Snapshot: 'ab', Size: 0 } },
     { err: expect.stringContaining('WARNING: the snapshot holds no data') },
   ],
+  [
+    { Error: '', Last: { Snapshot: 'ab', Size: 1, StopReason: 'it is mute' } },
+    { out: expect.stringContaining('The tasks were stopped and started again: it is mute.') },
+  ],
   [{ Error: '', Unsaved: 'save first' }, { err: expect.stringContaining('WARNING: save first') }],
   [
     { Failed: true, Error: 'no space' },

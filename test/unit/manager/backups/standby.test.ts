@@ -50,8 +50,16 @@ describe('a backup', () => {
     const rig = await setUp();
     rig.reported = { unsaved: 'it refuses BGSAVE' };
     rig.hooks.standby = () => void (rig.reported = {});
-    expect((await rig.backUp()).Unsaved).toContain('it refuses BGSAVE');
+    expect((await rig.backUp()).Error).toContain('it refuses BGSAVE');
     expect(rig.takeSteps()).toContain('standby@n3');
+  });
+
+  test('stops the tasks on the home if only that saves their data', async () => {
+    const rig = await setUp();
+    rig.takeSteps();
+    rig.reported = { stopReason: 'it saves at its end' };
+    expect((await rig.backUp()).Failed).toBe(false);
+    expect(rig.takeSteps()).toEqual(['flush@n2', 'warm@n2', 'stopped@n2']);
   });
 
   test("reads all of a service's due volumes in one batch on the standby", async () => {

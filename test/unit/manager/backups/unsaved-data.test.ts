@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 
-import { unsavedRisks } from '../../../../manager/reports/risks/unsaved.ts';
-import { backupCoverage } from '../../../../manager/backups/rules/backup-coverage.ts';
-import { BackupsRig } from '../../../lib/manager/backups-rig.ts';
+import { defaultScheduleView } from '../../../../manager/backups/volumes/default-schedule.ts';
+import { backupProblems } from '../../../../manager/reports/problems/backup-problems.ts';
+import { BackupsRig, operator } from '../../../lib/manager/backups-rig.ts';
 import { volumeSpec } from '../../../lib/manager/homes-rig.ts';
 
 test.each([
@@ -34,15 +34,50 @@ test('the remedy names the replica that has the volume', async () => {
   expect((await rig.backUp('d2')).Unsaved).toContain('"shoal exec db.2 redis-cli save"');
 });
 
-test("the node's report on the latest backup replaces the guess", async () => {
-  const rig = new BackupsRig();
-  await rig.setRepository();
-  await rig.deploy({ schedule: '@daily' }, { image: 'redis' });
-  const risks = () => unsavedRisks({ volumes: backupCoverage(rig.view) }).map(({ cause }) => cause);
-  rig.reported = { unsaved: 'it refuses BGSAVE' };
-  expect((await rig.backUp()).Unsaved).toMatch(/may LACK .* because it refuses BGSAVE$/);
-  expect(risks()).toEqual([expect.stringContaining('it refuses BGSAVE')]);
-  rig.reported = { unsaved: '' };
-  expect((await rig.backUp()).Unsaved).toBeUndefined();
-  expect(risks()).toEqual([]);
+/** A Redis whose node asks for a stop if it may, and otherwise reports what the copy lacks. */
+async function mute(labels = {}, level?) {
+  const rig = new BackupsRig(level);
+  await rig.setRepository({ Schedule: '@daily', Keep: '1' });
+  await rig.deploy(labels, { image: 'redis' });
+  rig.hooks.pause = () => {
+    rig.reported = rig.jobs.at(-1).mayStop
+      ? { stopReason: 'it is mute' }
+      : { unsaved: 'it is mute' };
+  };
+  rig.hooks.stopped = () => void (rig.reported = { unsaved: '' });
+  await rig.fill('data');
+  const steps = () => rig.takeSteps().flatMap((one) => /^(.+)@n[^1]/.exec(one)?.[1] ?? []);
+  steps();
+  return { rig, steps };
+}
+
+test('the first backup stops a service that a pause cannot save, and the schedule says so', async () => {
+  const { rig, steps } = await mute();
+  await rig.pass(61_000);
+  expect(steps()).toEqual(['pause', 'warm', 'stopped', 'forget']);
+  expect(rig.jobs.find(({ step }) => step === 'stopped').running).toEqual([]);
+  const status = await rig.backups.status(operator, 'data');
+  expect(status).toMatchObject({ Failed: false, Last: { StopReason: 'it is mute' } });
+  expect(defaultScheduleView(rig.view).Volumes).toMatchObject([{ Mode: 'stop' }]);
+});
+
+test.each([
+  ['the mode pause', { mode: 'pause' }, undefined],
+  ['a manager of the last release', {}, 7],
+])('with %s the copy is stored, the backup fails, and nothing expires', async (_, ...given) => {
+  const { rig, steps } = await mute(...given);
+  const { Failed, Error, Last } = await rig.backUp();
+  expect([Failed, Last.Snapshot[0], steps()]).toEqual([true, '1', ['pause']]);
+  expect(Error).toMatch(/^the snapshot is stored, but lacks .* because it is mute/);
+  expect(backupProblems(rig.view, rig.clock.wallMs())).toMatchObject([{ Kind: 'backup-failed' }]);
+});
+
+test('only a user repeats a stop that has not saved', async () => {
+  const { rig, steps } = await mute({ schedule: '*/10 * * * *' });
+  rig.hooks.stopped = () => void (rig.reported = { unsaved: 'it was killed' });
+  expect([(await rig.backUp()).Failed, steps()]).toEqual([true, ['pause', 'warm', 'stopped']]);
+  await rig.pass(660_000);
+  expect(new Set(steps())).toEqual(new Set(['pause']));
+  await rig.backUp();
+  expect(steps()).toContain('stopped');
 });

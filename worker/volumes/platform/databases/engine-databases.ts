@@ -23,6 +23,7 @@ import type {
   DatabaseHost,
   FoundDatabase,
   HostVolume,
+  SaveOutcome,
 } from '../../../../proto/ports/volume-host.ts';
 import { mounts } from '../../users.ts';
 import { explained, unless } from '../file-errors.ts';
@@ -31,6 +32,7 @@ import { holdDirect, pathIn } from '../trees/beneath.ts';
 import { exposedFile } from '../trees/writable-copy.ts';
 import { findDatabases, layerOf, serversBelow } from './find-databases.ts';
 import { saveRedis } from './redis-save.ts';
+import { newestDumpMs } from './redis-stop.ts';
 import { checkpoint, isInWalMode, readCommits, walHeaderBytes } from './sqlite-wal.ts';
 
 const outOfReach = ['ENOENT', 'ENOTDIR', 'ELOOP', 'EACCES', 'EPERM'];
@@ -126,9 +128,9 @@ export class EngineDatabases implements DatabaseHost {
     name: string,
     signal: AbortSignal,
     isDryRun: boolean,
-  ): Promise<string | undefined> {
+  ): Promise<SaveOutcome | undefined> {
     const start = await this.#parts.volumes.startOf(containerId, signal);
-    let unsaved: string | undefined;
+    let outcome: SaveOutcome | undefined;
     for await (const [proc, { database, path }] of serversBelow(start.pid)) {
       if (database !== 'Redis') continue;
       // A daemon in another pid namespace sees a different process under that pid.
@@ -136,11 +138,17 @@ export class EngineDatabases implements DatabaseHost {
       const around = [...start.sources.keys()].filter((one) => `${path}/`.startsWith(`${one}/`));
       const sources = start.sources.get(around.toSorted().at(-1) ?? '') ?? [];
       const own = mounts({ mounts: sources }, name)
-        ? await saveRedis(proc, start, signal, isDryRun).catch(() => 'it does not answer')
-        : '';
-      unsaved ||= own;
+        ? await saveRedis(proc, start, signal, isDryRun).catch(() => ({
+            why: 'it does not answer',
+          }))
+        : { why: '' };
+      if (!outcome?.why) outcome = own;
     }
-    return unsaved;
+    return outcome;
+  }
+
+  dumpedAtMs({ name, directory }: HostVolume, signal: AbortSignal): Promise<number | undefined> {
+    return explained(`read ${name}`, newestDumpMs(directory, signal));
   }
 
   async checkpoint(containerId: string, finishedAtMs: number, signal: AbortSignal): Promise<void> {

@@ -6,26 +6,29 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerStart } from '../../../../common/platform/engine/volume-client.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import { needsNoSave } from '../../../../common/pure/volumes/databases.ts';
+import type { SaveOutcome } from '../../../../proto/ports/volume-host.ts';
 import { systemEnv } from '../confined-process.ts';
 import { holdDirect, pathIn } from '../trees/beneath.ts';
 import { loginCommands, settingsOf } from './redis-settings.ts';
+import { whyStopLoses } from './redis-stop.ts';
 
 /** Runs in the server's network namespace, so the image needs no client. Only root can read its environment. */
 const client = `const { to, text } = JSON.parse(process.env.REQUEST), socket = net.connect(to);
 socket.write(text); socket.pipe(process.stdout);`;
 const info = 'INFO persistence';
 const isBusy = /^(?:rdb_bgsave_in_progress:1|-ERR .*(?:in progress|child process))/m;
+const saved = { why: '' };
 
-/** Returns why the server's files lack its latest writes, or an empty text. @throws if the server is out of reach */
+/** @throws if the server is out of reach */
 export async function saveRedis(
   proc: string,
   container: ContainerStart,
   signal: AbortSignal,
   isDryRun: boolean,
-): Promise<string> {
+): Promise<SaveOutcome> {
   // Such as `redis-server *:6379`, or `redis-server unixsocket:/run/redis.sock`.
   const title = await readFile(`${proc}/cmdline`, 'utf8');
-  if (title.includes('[sentinel]')) return '';
+  if (title.includes('[sentinel]')) return saved;
   const [, host = '', port = ''] = /^\S+ -?(\S+):([^\s\0]+)/.exec(title) ?? [];
   const path = resolve(await readlink(`${proc}/cwd`), port.replace(/^\/var\/run\//, '/run/'));
   await using socket = host === 'unixsocket' ? await holdDirect(path, `${proc}/root/`) : undefined;
@@ -47,18 +50,23 @@ export async function saveRedis(
   }
   signal.throwIfAborted();
   const points = /^save\r\n\$(\d+)/m.exec(state)?.[1];
-  if (/^(?:aof_enabled:1|rdb_changes_since_last_save:0|loading:1)\r/m.test(state)) return '';
-  if (points === undefined ? needsNoSave(settings) : points === '0') return '';
-  if (state.startsWith('-NOAUTH')) return 'Shoal did not find its password: set REDISCLI_AUTH';
-  if (!state.includes('aof_enabled')) return 'it does not answer INFO without TLS';
+  if (/^(?:aof_enabled:1|rdb_changes_since_last_save:0|loading:1)\r/m.test(state)) return saved;
+  if (points === undefined ? needsNoSave(settings) : points === '0') return saved;
+  const refusal = async (why: string): Promise<SaveOutcome> => ({
+    why,
+    stopObstacle: await whyStopLoses(proc, container, `${settings}\n${state}`),
+  });
+  if (state.startsWith('-NOAUTH'))
+    return await refusal('Shoal did not find its password: set REDISCLI_AUTH');
+  if (!state.includes('aof_enabled')) return await refusal('it does not answer INFO without TLS');
   // It may be a cache, which must not get a first dump that it would later load.
   if (points === undefined && !(await stat(`${proc}/cwd/dump.rdb`).catch(() => undefined)))
-    return 'it refuses CONFIG GET';
+    return await refusal('it refuses CONFIG GET');
   // After a failed save, the server refuses writes.
   const { bavail, bsize } = await statfs(`${proc}/cwd`);
   if (bavail * bsize < Number(/^used_memory:(\d+)/m.exec(state)?.[1]))
-    return 'its disk is too full';
-  if (isDryRun) return '';
+    return { why: 'its disk is too full' };
+  if (isDryRun) return saved;
   const whenIdle = async (command: string): Promise<string> => {
     for (let pauseMs = 50; ; pauseMs = Math.min(2 * pauseMs, 1000)) {
       const response = await ask(command);
@@ -67,6 +75,15 @@ export async function saveRedis(
     }
   };
   // A save that is already running lacks the writes since its start.
-  if (!(await whenIdle('BGSAVE')).includes('saving started')) return 'it refuses BGSAVE';
-  return (await whenIdle(info)).includes('bgsave_status:ok') ? '' : 'BGSAVE failed: see its log';
+  if ((await whenIdle('BGSAVE')).includes('saving started')) {
+    const isSaved = (await whenIdle(info)).includes('bgsave_status:ok');
+    return isSaved ? saved : { why: 'BGSAVE failed: see its log' };
+  }
+  // SAVE blocks the clients, but for less time than a stop. Its response comes before that of QUIT.
+  const response = await whenIdle('SAVE');
+  if (response.endsWith('+OK\r\n'.repeat(2))) return saved;
+  const isRefused = /^-(?:ERR unknown command|NOPERM)/m.test(response);
+  return isRefused
+    ? await refusal('it refuses BGSAVE and SAVE')
+    : { why: 'SAVE failed: see its log' };
 }
