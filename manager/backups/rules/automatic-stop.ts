@@ -8,12 +8,15 @@ import { homeNode } from '../../volumes/rules/copies.ts';
 import { containerDatabases } from '../../volumes/rules/databases/seen-databases.ts';
 import { slotsBoundTo } from '../../volumes/rules/users.ts';
 import { backupLabel, parseBackupMode } from './backup-labels.ts';
+import { backupMethod } from './backup-method.ts';
 
 export function mayStop(view: StoreView, volume: VolumeRow): boolean {
   const { success, failures = 0, requested = 0, served = 0 } = volume.backups ?? {};
   // The last snapshot may lack writes because a stop has lost them, so only a user tries again.
   if (success?.unsaved && failures > 0 && requested <= served) return false;
   if (homeNode(view, volume)?.spec.availability === NodeAvailability.pause) return false;
+  // The files that stand in for a failed dump are worth no outage.
+  if (backupMethod(view, volume.id).mode === 'command') return false;
   const isRuledOut = slotsBoundTo(view, volume.id).some(
     ({ service }) =>
       parseBackupMode(backupLabel(service.current.spec, BackupLabel.mode)) === 'pause' ||

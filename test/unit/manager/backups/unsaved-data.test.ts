@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 
+import { refused } from '../../../../common/pure/errors.ts';
 import { defaultScheduleView } from '../../../../manager/backups/volumes/default-schedule.ts';
 import { backupProblems } from '../../../../manager/reports/problems/backup-problems.ts';
 import { BackupsRig, operator } from '../../../lib/manager/backups-rig.ts';
@@ -80,4 +81,11 @@ test('only a user repeats a stop that has not saved', async () => {
   expect(new Set(steps())).toEqual(new Set(['pause']));
   await rig.backUp();
   expect(steps()).toContain('stopped');
+});
+
+test('a failed dump stops no task', async () => {
+  const { rig, steps } = await mute({ command: 'dump', replaces: '/m0' });
+  rig.hooks.command = () => Promise.reject(refused('exit code 1'));
+  expect((await rig.backUp()).Error).toContain('exit code 1');
+  expect(steps()).toEqual(['command', 'pause']);
 });
