@@ -1,4 +1,5 @@
 import type { ClusterId, NodeId, SetId } from '../../common/pure/ids.ts';
+import { lossOps } from '../volumes/rules/losses.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { Claim, Op } from '../../proto/gen/changeset.ts';
 import { newNodeLifecycle, type NodeLifecycle } from '../../proto/gen/objects.ts';
@@ -52,6 +53,7 @@ export function recoverySet(view: StoreView, self: Survivor, setId: SetId): SetR
     .filter(({ id, lifecycle }) => id !== nodeId && lifecycle.role === NodeRole.manager);
   const lifecycle = { ...homeOf.clusterLifecycle, key: cluster.id };
   const incarnation = Math.max(cluster.lifecycle.incarnation + 1, recoversAs);
+  const loss = { name: '', source: 'the log of one manager', dataMs: view.clusterMs };
   return {
     id: setId,
     term: 0,
@@ -69,6 +71,7 @@ export function recoverySet(view: StoreView, self: Survivor, setId: SetId): SetR
         value: { ...cluster.lifecycle, incarnation },
       }),
       ...doubtPairs(view).flat(),
+      ...lossOps(view, loss, view.clusterMs),
       ...own.flatMap((row) => ownOps(row, self)),
       ...others.flatMap(({ id, spec, lifecycle }) => [
         putOp(

@@ -1,4 +1,5 @@
 import type { Log } from '../../common/ports/log.ts';
+import { restoreLossOps } from './rules/losses.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { isAnonymousName } from '../../common/pure/volumes/image-volumes.ts';
@@ -190,7 +191,7 @@ export class VolumeKeeper {
       return [...done, setHome(view, row.id, node, nowMs)];
     const home = (row.home.nodeId === toNodeId ? setHome : setPlainHome)(view, row.id, node, nowMs);
     const missed = missedFields(view, row.id, runsUndoneBy(view, row.id, operation), nowMs);
-    return [...done, withHomeFields(home, missed)];
+    return [...done, withHomeFields(home, missed), ...restoreLossOps(view, row, operation, nowMs)];
   }
 
   async #beginStop(id: string, signal: AbortSignal): Promise<void> {

@@ -1194,13 +1194,17 @@ export function readTreeDifference(reader: Reader): TreeDifference {
 }
 
 export interface ListSnapshotsJob {
+  /** The `size_bytes` of this snapshot is to be the disk space that its restore needs. */
+  readonly measuredId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
 /** A ListSnapshotsJob of `fields`, with defaults for the rest. */
 export function newListSnapshotsJob(fields: Partial<ListSnapshotsJob> = {}): ListSnapshotsJob {
-  const value: ListSnapshotsJob = {};
+  const value: ListSnapshotsJob = {
+    measuredId: fields.measuredId ?? '',
+  };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
 
@@ -1217,17 +1221,26 @@ export function decodeListSnapshotsJob(bytes: Uint8Array): ListSnapshotsJob {
 }
 
 export function writeListSnapshotsJob(writer: Writer, value: ListSnapshotsJob): void {
+  if (value.measuredId !== '') writer.string(7522, value.measuredId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const listSnapshotsJobFields: readonly number[] = [];
+const listSnapshotsJobFields: readonly number[] = [940];
 
 export function readListSnapshotsJob(reader: Reader): ListSnapshotsJob {
-  const value: Draft<ListSnapshotsJob> = {};
+  const value: Draft<ListSnapshotsJob> = {
+    measuredId: '',
+  };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
     const tag = reader.tag();
-    unknown = reader.skip(tag, listSnapshotsJobFields, unknown);
+    switch (tag) {
+      case 7522:
+        value.measuredId = reader.string('measuredId');
+        break;
+      default:
+        unknown = reader.skip(tag, listSnapshotsJobFields, unknown);
+    }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;

@@ -841,6 +841,8 @@ export const IncidentKind = {
   /** A kill for lack of memory. */
   incidentKill: 2,
   incidentProblem: 3,
+  /** Acknowledged writes were given up. `name` is the volume, or empty for the cluster's state. */
+  incidentLoss: 940,
 } as const;
 export type IncidentKind = (typeof IncidentKind)[keyof typeof IncidentKind];
 
@@ -855,6 +857,8 @@ export function incidentKindName(incidentKind: number): string {
       return 'incidentKill';
     case 3:
       return 'incidentProblem';
+    case 940:
+      return 'incidentLoss';
     default:
       return String(incidentKind);
   }
@@ -15347,6 +15351,8 @@ export interface IncidentRecord {
   readonly position: number;
   /** Makes reports idempotent: the newest `TaskIncident` of each task that the record includes. */
   readonly sources: readonly IncidentSource[];
+  /** For a loss: the moment after which writes may be lost, or 0 if that is unknown. */
+  readonly sinceMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -15370,6 +15376,7 @@ export function newIncidentRecord(fields: Partial<IncidentRecord> = {}): Inciden
     count: fields.count ?? 0,
     position: fields.position ?? 0,
     sources: fields.sources ?? noItems,
+    sinceMs: fields.sinceMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -15407,10 +15414,11 @@ export function writeIncidentRecord(writer: Writer, value: IncidentRecord): void
     writeIncidentSource(writer, item);
     writer.finish(mark);
   }
+  if (value.sinceMs !== 0) writer.uint64(7520, value.sinceMs, 'IncidentRecord.sinceMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const incidentRecordFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16];
+const incidentRecordFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 940];
 
 export function readIncidentRecord(reader: Reader): IncidentRecord {
   const value: Draft<IncidentRecord> = {
@@ -15430,6 +15438,7 @@ export function readIncidentRecord(reader: Reader): IncidentRecord {
     count: 0,
     position: 0,
     sources: noItems,
+    sinceMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -15486,6 +15495,9 @@ export function readIncidentRecord(reader: Reader): IncidentRecord {
         reader.leave(outerEnd);
         break;
       }
+      case 7520:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
       default:
         unknown = reader.skip(tag, incidentRecordFields, unknown);
     }

@@ -88,6 +88,8 @@ export interface NotificationData {
   /** `Cause` is the start of the cause with which the problem began. */
   readonly Ended: readonly Omit<Problem, 'Remedy'>[];
   readonly Releases: readonly ReleaseVerdict[];
+  /** Absent unless a recovery has given up writes. */
+  readonly Losses?: readonly DataLoss[] | undefined;
   /** Absent unless a standby has taken over from a lost home. */
   readonly Failovers?: readonly VolumeFailover[] | undefined;
   /** Absent unless an update schedule has found an image that it does not apply. */
@@ -102,6 +104,14 @@ export interface NotificationData {
   readonly OpenCauses?: number | undefined;
   /** Earlier messages that were given up. If there are any, `Began` lists all open problems. */
   readonly Lost: number;
+}
+
+export interface DataLoss {
+  /** Empty for the cluster's own state. */
+  readonly Volume: string;
+  /** The moment whose data is now in use. Absent if that is unknown, or if no data is left. */
+  readonly DataFrom?: string | undefined;
+  readonly Text: string;
 }
 
 export interface VolumeFailover {

@@ -147,7 +147,7 @@ export class BackupServer implements StreamHandler {
         await openOrCreate(repository, signal);
         return newBackupResult({ repositoryExists: true });
       case 'list':
-        return await list(repository, signal);
+        return await list(repository, signal, job.value.measuredId);
       case 'backUp':
         return await (job.value.pass === BackupPass.passStandby ? this.#standby : this.#backup).run(
           access,
@@ -216,9 +216,17 @@ function resultOf(snapshot: BackupSnapshot): BackupResult {
   return newBackupResult({ snapshots: [snapshot] });
 }
 
-async function list(repository: Repository, signal: AbortSignal): Promise<BackupResult> {
+async function list(
+  repository: Repository,
+  signal: AbortSignal,
+  measuredId = '',
+): Promise<BackupResult> {
   const all = await repository.snapshots(signal);
-  const snapshots = validOnly(all).map(describeSnapshot);
+  const snapshots = await Array.fromAsync(validOnly(all).map(describeSnapshot), async (one) =>
+    one.id === measuredId
+      ? { ...one, sizeBytes: await repository.restoredBytes(one, signal) }
+      : one,
+  );
   return newBackupResult({ snapshots, repositoryExists: all !== undefined });
 }
 

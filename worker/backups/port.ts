@@ -147,10 +147,15 @@ export interface Repository {
   prune(signal: AbortSignal): Promise<void>;
   /** Writes the directory that `saveTree` stored into `target`, as its only entry, or `only` one path of `entries`. @throws ShoalError `corrupt` if the snapshot is damaged */
   restore(id: string, target: string, signal: AbortSignal, more?: RestoreOptions): Promise<void>;
+  /** The disk space that `restore` needs, which is less than `sizeBytes` for sparse files. */
+  restoredBytes(part: SnapshotPart, signal: AbortSignal): Promise<number>;
   /** Lists a path and what it holds. Paths start with a slash and the name of the directory that `saveTree` stored. */
   entries(job: SnapshotPathJob, signal: AbortSignal): AsyncIterable<SnapshotEntry>;
   dump(id: string, fileName: string, signal: AbortSignal): AsyncIterable<Uint8Array>;
 }
+
+/** A snapshot, or `only` one of its paths, with the sum of its files' sizes. */
+export type SnapshotPart = Readonly<{ id: string; sizeBytes: number; only?: string | undefined }>;
 
 export type RestoreOptions = Readonly<{ only?: string; wrote?: Wrote }>;
 

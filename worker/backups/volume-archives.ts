@@ -91,9 +91,10 @@ export class VolumeArchives {
     const all = { ...job, isRecursive: true };
     const top = await walkSnapshot(from, all, (entry) => (Size += entry.sizeBytes), signal);
     const root = rootOfMapping(factOf(await findSnapshot(from, job.snapshot, signal), 'ids'));
-    await using scratch = await this.#parts.scratch(Size, signal);
+    const only = job.path && `${top.path}/${job.path}`;
+    const part = { id: job.snapshot, sizeBytes: Size, only };
+    await using scratch = await this.#parts.scratch(await from.restoredBytes(part, signal), signal);
     await sendArchive(stream, { Size, Snapshot: job.snapshot }, signal, async (write) => {
-      const only = job.path && `${top.path}/${job.path}`;
       await from.restore(job.snapshot, scratch.path, signal, { only });
       const directory = scratch.path + (top.type === 'dir' ? top.path : '');
       return { Changed: !(await this.#parts.archives.pack({ directory, root }, write, signal)) };

@@ -60,7 +60,7 @@ export class VolumeRestore {
       const snapshot = await readSnapshot(repository, job.snapshot, signal);
       if (existing !== undefined) await files.discard(existing);
       if (!job.asEmpty) await this.#checkFits(snapshot, signal);
-      const { sizeBytes } = describeSnapshot(snapshot);
+      const sizeBytes = await repository.restoredBytes(describeSnapshot(snapshot), signal);
       using _ =
         existing?.pairId === undefined
           ? await copies.claim('the snapshot', sizeBytes, signal)
@@ -199,12 +199,13 @@ export class VolumeRestore {
         const stored = await readSnapshot(repository, job.snapshot, signal);
         if (!job.asEmpty) await this.#checkFits(stored, signal);
         const snapshot = describeSnapshot(stored);
-        const wrote = copies.count(job.name, snapshot.sizeBytes);
+        const sizeBytes = await repository.restoredBytes(snapshot, signal);
+        const wrote = copies.count(job.name, sizeBytes);
         const fill = (target: string): Promise<void> =>
           job.asEmpty
             ? this.#fillEmpty(target, signal)
             : repository.restore(snapshot.id, target, signal, { wrote });
-        await paths.stage(job, snapshot.sizeBytes, fill, signal);
+        await paths.stage(job, sizeBytes, fill, signal);
         return snapshot;
       },
     );

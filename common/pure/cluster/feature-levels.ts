@@ -41,6 +41,8 @@ export const featureLevel = {
   passwordTls: 8,
   /** The reason of a timeline entry holds its fields as JSON. */
   entryFields: 8,
+  /** A recovery that gives up writes leaves an incident, which the notifiers announce. */
+  announcedLosses: 8,
   /** A node pauses once for the backups of several volumes, and tags their snapshots as a set. */
   backupSets: 8,
 } as const;

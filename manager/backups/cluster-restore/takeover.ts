@@ -1,4 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
+import { clusterNowMs } from '../../store/cluster-time.ts';
+import { lossOps } from '../../volumes/rules/losses.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId, SetId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -79,6 +81,7 @@ export function backupStateOf(store: Store): BackupState {
 export function takeOver({ store, cluster }: BackupState, self: Restorer): void {
   const others = store.view.nodes().map((row) => changeOfNode(row, cluster, self));
   const pairs = doubtPairs(store.view).map((ops) => ({ claims: [], ops }));
+  const loss = { name: '', source: 'a backup', dataMs: store.view.clusterMs };
   applyChanges(
     store,
     [
@@ -86,6 +89,7 @@ export function takeOver({ store, cluster }: BackupState, self: Restorer): void 
       changeOfAddresses(cluster, store.view.nodes()),
       ...others,
       ...pairs,
+      { claims: [], ops: lossOps(store.view, loss, clusterNowMs(store.view, self.wallMs)) },
     ],
     self,
   );

@@ -62,8 +62,8 @@ export class NodeBackupClient {
   }
 
   /** Oldest first, and empty if there is no repository. Any node that reaches the storage can list. */
-  async snapshots(signal: AbortSignal): Promise<readonly BackupSnapshot[]> {
-    return (await this.#run({ kind: 'list', value: {} }, signal)).snapshots;
+  async snapshots(signal: AbortSignal, measuredId = ''): Promise<readonly BackupSnapshot[]> {
+    return (await this.#run({ kind: 'list', value: { measuredId } }, signal)).snapshots;
   }
 
   async housekeeping(job: Partial<HousekeepingJob>, signal: AbortSignal): Promise<BackupResult> {

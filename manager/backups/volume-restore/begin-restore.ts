@@ -36,6 +36,7 @@ interface RestoreStarterParts extends ControlParts {
     node: NodeRow,
     name: string,
     signal: AbortSignal,
+    measuredId?: string,
   ) => Promise<readonly BackupSnapshot[]>;
 }
 
@@ -120,8 +121,27 @@ export class RestoreStarter {
     return snapshots;
   }
 
-  /** Refuses before the user is asked. The node checks again before it writes, so no response is no error. */
+  /** A snapshot that is too large may have sparse files, which only a search on the node finds. */
   async #checkSpace(
+    node: NodeRow,
+    name: string,
+    snapshot: BackupSnapshot,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await this.#checkSize(node, name, snapshot, signal).catch(async (error: unknown) => {
+      if (!isShoalError(error)) throw error;
+      const all = await this.#parts.list(node, name, signal, snapshot.id);
+      await this.#checkSize(
+        node,
+        name,
+        all.find(({ id }) => id === snapshot.id) ?? snapshot,
+        signal,
+      );
+    });
+  }
+
+  /** Refuses before the user is asked. The node checks again before it writes, so no response is no error. */
+  async #checkSize(
     node: NodeRow,
     name: string,
     { id, sizeBytes }: BackupSnapshot,

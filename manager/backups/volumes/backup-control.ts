@@ -82,7 +82,7 @@ export class BackupControl implements VolumeBackupApi {
     this.#restores = new RestoreStarter({
       ...parts,
       ownNodeId: () => this.#ownNodeId,
-      list: (node, name, signal) => this.#list(node, name, signal),
+      list: (...query) => this.#list(...query),
     });
   }
 
@@ -267,9 +267,14 @@ export class BackupControl implements VolumeBackupApi {
     return isReporting(home) ? home : findNode(this.#view, this.#ownNodeId);
   }
 
-  #list(node: NodeRow, name: string, signal: AbortSignal): Promise<readonly BackupSnapshot[]> {
+  #list(
+    node: NodeRow,
+    name: string,
+    signal: AbortSignal,
+    measuredId?: string,
+  ): Promise<readonly BackupSnapshot[]> {
     const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
-    return this.#query(jobs, (client, inner) => client.snapshots(inner), signal);
+    return this.#query(jobs, (client, inner) => client.snapshots(inner, measuredId), signal);
   }
 
   /** Opens or creates the cluster's own repository. It shows whether the master password is that of the location. */

@@ -1,4 +1,5 @@
 import type { Calendar } from '../../../common/pure/time/calendar.ts';
+import { afterCancel, watchCancel } from '../rules/cancelled-backup.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { TaskGroup } from '../../../common/run/task-group.ts';
@@ -247,6 +248,7 @@ export class BackupScheduler {
     const { name, volume } = target;
     const served = storedBackups(this.#view, name)?.state.requested ?? 0;
     const location = backupRepository(this.#view)?.spec.location;
+    const wasCancelled = watchCancel(this.#view, name);
     const taken = await this.#take(target, signal);
     const result = isShoalError(taken) ? taken.message : taken;
     // A snapshot at the former location must not count for the new one.
@@ -254,10 +256,12 @@ export class BackupScheduler {
     const hasFailed = typeof result === 'string';
     if (hasFailed && volume !== undefined && wasInterrupted(this.#view, volume)) return;
     const attempt: Attempt = { served, result, endedAtMs: this.#writer.nowMs };
+    const isCancelled = hasFailed && wasCancelled(this.#view);
     const change = (state: BackupState): BackupState | undefined => {
       // The write is repeated if its outcome is unknown.
       if ([state.failedAtMs, state.success?.atMs].includes(attempt.endedAtMs))
         if (state.served >= served) return undefined;
+      if (isCancelled) return afterCancel(state, attempt, this.#parts.calendar);
       const ended = afterAttempt(state, attempt, this.#parts.calendar);
       const reported = isShoalError(taken) ? taken : (taken.dumpError ?? { message: ended.error });
       const next = { ...ended, ...storedError(reported) };
@@ -266,7 +270,7 @@ export class BackupScheduler {
       return { ...next, keep: formatRetention(retentionInForce(this.#view, row)) };
     };
     const action = hasFailed || result.dumpError ? 'backup failed' : 'backup stored';
-    await this.#update({ name, action }, change, signal);
+    await this.#update({ name, action: isCancelled ? 'backup schedule' : action }, change, signal);
   }
 
   async #take({ name, volume, batch }: Target, signal: AbortSignal): Promise<Taken | ShoalError> {

@@ -21,6 +21,7 @@ export function backupStatus(
   restored?: BackupSuccess,
 ): BackupStatus {
   const { success = restored } = state;
+  const isCancelled = state.failedAtMs > 0 && state.failures === 0;
   return {
     Schedule: state.schedule,
     DueAt: state.dueAtMs === 0 ? undefined : formatRfc3339(state.dueAtMs),
@@ -33,8 +34,8 @@ export function backupStatus(
       Pause: success.pause && describePause(success.pause),
       StopReason: success.stopReason || undefined,
     },
-    Failed: state.failures > 0,
-    Error: errorWithOutput(state),
+    Failed: state.failures > 0 || isCancelled,
+    Error: isCancelled ? 'it was cancelled' : errorWithOutput(state),
     NotPruned: state.skippedHousekeeping?.reason,
     Verification: verificationView(state),
   };

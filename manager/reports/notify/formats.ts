@@ -84,6 +84,7 @@ function linesOf(
   const { Ended, Releases, Failovers = [], Omitted, OpenCauses = data.Open, Lost } = data;
   const began = groupProblems(data.Began);
   const entries = [
+    ...(data.Losses ?? []).map(({ Text }) => [`Data loss: ${Text}`]),
     ...Failovers.map(({ Text }) => [`Failover: ${Text}`]),
     ...Releases.map(({ Text, Undo }) => [`Release: ${Text}`, ...(Undo ? [`  Undo: ${Undo}`] : [])]),
     ...began.map(({ level, cause: { Cause, Remedy, Flapping }, effects }) => [
@@ -133,8 +134,9 @@ function withoutLinks(line: string): string {
   return line.replaceAll(/:(?=\/\/)|\bwww(?=\.)/gi, '$&\u200B');
 }
 
-function ntfyUrgency({ Began, Releases, Failovers }: NotificationData): WebhookRequest['headers'] {
-  if (Began.some(({ Severity }) => Severity === 'critical'))
+function ntfyUrgency(data: NotificationData): WebhookRequest['headers'] {
+  const { Began, Releases, Losses, Failovers } = data;
+  if (Losses || Began.some(({ Severity }) => Severity === 'critical'))
     return { priority: 'high', tags: 'rotating_light' };
   const isBad =
     Failovers !== undefined || Began.length > 0 || Releases.some(({ Succeeded }) => !Succeeded);

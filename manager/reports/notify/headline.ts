@@ -30,6 +30,9 @@ export function headlineOf(
       (one) => `stack ${one.Stack}: release ${one.Number} ${isGood ? 'succeeded' : 'failed'}`,
     );
   const [first, ...others] = [
+    ...(data.Losses ?? []).map(({ Volume: ID, Text }) =>
+      about([{ Type: 'volume', ID, Name: ID }], Text),
+    ),
     ...problems(Began, /critical/),
     ...Failovers.map(({ Volume: ID, Node }) =>
       about([{ Type: 'volume', ID, Name: ID }], `volume ${ID} failed over to ${Node}`),

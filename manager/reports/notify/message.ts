@@ -48,6 +48,7 @@ export function changesMessage(
     if (room < 0) Omitted += 1;
     return room >= 0;
   };
+  const Losses = changes.losses.length === 0 ? undefined : changes.losses.filter(fits);
   const Failovers = changes.failovers.length === 0 ? undefined : changes.failovers.filter(fits);
   const Releases = verdicts.map((one) => ({ ...one, Text: sentence(one.Text) })).filter(fits);
   // Causes come first, so that a full message leaves out effects.
@@ -66,7 +67,7 @@ export function changesMessage(
   const Tags = changes.tags.length > 0 ? changes.tags.filter(fits) : undefined;
   const open = openProblems(stored).map(storedProblem);
   const counts = { Omitted, Open: open.length, OpenCauses: countCauses(open), Lost: lost };
-  const lists = { Began, Ended, Releases, Failovers, Images, Tags };
+  const lists = { Began, Ended, Releases, Losses, Failovers, Images, Tags };
   const data = { Title: titleOf(changes), ...lists, ...counts };
   return message('shoal.changes', envelope, { ...data, Headline: headlineOf(view, data) });
 }
@@ -95,6 +96,8 @@ function titleOf(changes: Changes): string {
   const failed = verdicts.filter(({ Succeeded }) => !Succeeded).length;
   const counts = [
     [lost, 'message', 'lost'],
+    [changes.losses.filter(({ Volume }) => !Volume).length, 'cluster', 'lost writes'],
+    [changes.losses.filter(({ Volume }) => Volume).length, 'volume', 'lost writes'],
     [failovers.length, 'volume', 'failed over'],
     [countCauses(began), 'problem', lost === 0 ? 'began' : 'open'],
     [countCauses(ended.map(storedProblem)), 'problem', 'ended'],

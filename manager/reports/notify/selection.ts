@@ -35,16 +35,18 @@ export function selectProblems(
 export function selectNews(view: StoreView, spec: NotifierSpec, news: News): News {
   const isUpdate = ({ Stack }: { readonly Stack: string }): boolean =>
     wants(spec, 'updates') && hasStack(spec, Stack);
+  const covers = ({ Volume }: { readonly Volume: string }): boolean =>
+    ['', ...stacksOfVolume(view, Volume)].some((stack) => hasStack(spec, stack));
   return {
     verdicts: news.verdicts.filter(
       ({ Stack, Succeeded }) =>
         wants(spec, Succeeded ? 'successful-releases' : 'failed-releases') && hasStack(spec, Stack),
     ),
-    failovers: news.failovers.filter(
-      ({ Volume }) =>
-        wants(spec, 'failovers') &&
-        ['', ...stacksOfVolume(view, Volume)].some((stack) => hasStack(spec, stack)),
+    losses: news.losses.filter(
+      (one) =>
+        (wants(spec, 'problems') || wants(spec, 'failovers')) && (!one.Volume || covers(one)),
     ),
+    failovers: news.failovers.filter((one) => wants(spec, 'failovers') && covers(one)),
     images: news.images.filter(isUpdate),
     tags: news.tags.filter(isUpdate),
   };

@@ -1,11 +1,14 @@
 import {
+  IncidentKind,
   newAnnouncedRelease,
   ReleaseState,
   Table,
   type AnnouncedRelease,
   type NotifierState,
 } from '../../../proto/gen/objects.ts';
-import type { ReleaseVerdict, VolumeFailover } from '../../../proto/http/notifiers.ts';
+import { optionalTime } from '../../../common/pure/time/rfc3339.ts';
+import { incidentKeys } from '../../store/tables/incidents.ts';
+import type { DataLoss, ReleaseVerdict, VolumeFailover } from '../../../proto/http/notifiers.ts';
 import type { ImageNotice, TagNotice } from '../../../proto/http/updates.ts';
 import { undoAdvice, imageNotice, tagNotice } from '../../images/updates/rules/views.ts';
 import { releaseSentence } from '../../stacks/release/rules/state-change.ts';
@@ -19,6 +22,7 @@ const rememberedMax = 200;
 export interface News {
   /** Failures first. */
   readonly verdicts: readonly ReleaseVerdict[];
+  readonly losses: readonly DataLoss[];
   readonly failovers: readonly VolumeFailover[];
   readonly images: readonly ImageNotice[];
   readonly tags: readonly TagNotice[];
@@ -29,7 +33,7 @@ interface NewVerdicts extends News {
   readonly stored: Pick<NotifierState, 'releases' | 'releasesAfterMs'>;
 }
 
-/** Finds the ended releases, the failovers, the new images and the newer tags of which the notifier has not been told. */
+/** Finds the ended releases, the losses, the failovers, the new images and the newer tags of which the notifier has not been told. */
 export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts {
   const told = new Set(state.releases.map(({ id }) => id));
   const isNew = ({ id, endedAtMs }: AnnouncedRelease): boolean =>
@@ -46,6 +50,7 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
     const mark = newAnnouncedRelease({ id: `${row.home.standby?.pairId}@${endedAtMs}`, endedAtMs });
     return isNew(mark) ? [{ mark, Volume: row.id, Node: homeName(view, row) }] : [];
   });
+  const givenUp = storedLosses(view).filter(({ mark }) => isNew(mark));
   const found = view.rows(Table.stacks).flatMap(({ id, tags }) =>
     (tags?.checks ?? []).flatMap(({ tag, images }) =>
       images.flatMap((image) => {
@@ -65,7 +70,7 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
   );
   const newestFirst = [
     ...state.releases,
-    ...[...promoted, ...found, ...mentioned].map(({ mark }) => mark),
+    ...[...givenUp, ...promoted, ...found, ...mentioned].map(({ mark }) => mark),
     ...fresh.map(({ release: { id, endedAtMs } }) => newAnnouncedRelease({ id, endedAtMs })),
   ].toSorted((left, right) => right.endedAtMs - left.endedAtMs);
   const releasesAfterMs = Math.max(
@@ -91,5 +96,15 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
   });
   const images = found.map(({ notice }) => notice);
   const tags = mentioned.map(({ notice }) => notice);
-  return { verdicts, failovers, images, tags, stored: { releases, releasesAfterMs } };
+  const losses = givenUp.map(({ loss }) => loss);
+  return { verdicts, losses, failovers, images, tags, stored: { releases, releasesAfterMs } };
+}
+
+function storedLosses(view: StoreView): readonly { mark: AnnouncedRelease; loss: DataLoss }[] {
+  return view
+    .rowsBy(Table.incidents, incidentKeys.ofKind(IncidentKind.incidentLoss))
+    .map(({ id, record: { atMs, name, sinceMs, cause } }) => ({
+      mark: newAnnouncedRelease({ id, endedAtMs: atMs }),
+      loss: { Volume: name, DataFrom: optionalTime(sinceMs), Text: cause },
+    }));
 }

@@ -49,6 +49,12 @@ const ofCopies: Rule = (one, scope) => {
   return absenceOf([nodeId, standby?.nodeId ?? ''], one, scope);
 };
 
+/** After a failure, the volume's problem leads, because its remedy starts the services again. */
+const ofCopiesInMaintenance: Rule = (one, scope) => {
+  const cause = ofCopies(one, scope);
+  return cause?.kind === 'maintenance' ? cause : undefined;
+};
+
 /** For problems that have many causes other than a node. */
 const ofCopiesIfLater: Rule = (one, scope) => {
   const cause = ofCopies(one, scope);
@@ -110,7 +116,7 @@ const rules: Readonly<Partial<Record<ProblemKind, Rule>>> = {
   'rollback-image-missing': ofAnyNode,
   'files-missing': ofAnyNode,
   'global-service-empty': ofAnyNode,
-  'volume-home-unavailable': ofCopies,
+  'volume-home-unavailable': ofCopiesInMaintenance,
   'volume-waiting': (one, scope) => ofCopies(one, scope) ?? ofDrainedHome(one, scope),
   'volume-writes-held': ofCopies,
   'standby-behind': ofCopies,

@@ -1,4 +1,5 @@
 import { Table } from '../../../proto/gen/objects.ts';
+import { comebackRemedy } from './comeback.ts';
 import type { ProblemSubject } from '../../../proto/http/problems.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
@@ -10,12 +11,13 @@ import { volumeProblems } from './volume-problems.ts';
 /** The problems of volumes and backups, as findings. */
 export function volumeFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
   return volumeProblems(view, nowMs).map((problem) => {
-    const { Kind, Message, Remedy } = problem;
+    const { Kind, Volume, Message, Remedy } = problem;
+    const comeback = Kind === 'home-unavailable' && comebackRemedy(view, Volume, nowMs);
     return {
       kind: isOfBackups(Kind) ? Kind : `volume-${Kind}`,
       subject: subjectOf(view, problem),
       cause: Message,
-      remedy: Remedy,
+      remedy: comeback || Remedy,
       sinceMs: startOf(view, problem),
     };
   });

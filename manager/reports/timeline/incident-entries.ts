@@ -26,6 +26,8 @@ export function incidentEntries(view: StoreView): readonly IncidentEntry[] {
   return view
     .rows(Table.incidents)
     .flatMap((row) => {
+      // The recovery that caused a loss has its own entry.
+      if (row.record.kind === IncidentKind.incidentLoss) return [];
       const predicate = predicates[row.record.kind];
       return predicate ? [taskEntry(row, predicate)] : problemEntries(row);
     })

@@ -1,5 +1,6 @@
 // `shoal volume adopt` for data that a node keeps in the image of a former pair.
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { lossOps } from '../../volumes/rules/losses.ts';
 import { refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import {
@@ -70,6 +71,7 @@ export async function adoptImage(
         ops: [
           survey.row ? putHome(name, home) : createOp({ kind: 'volume', value }),
           ...series.ops,
+          ...(survey.row ? lossOps(now, { name, source: `its copy on ${Node}` }, nowMs) : []),
         ],
         result: undefined,
         needsFreshView: true,

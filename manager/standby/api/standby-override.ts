@@ -1,5 +1,6 @@
 // `shoal volume standby promote`: an admin chooses a copy that is not known to be current.
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
+import { lossOps } from '../../volumes/rules/losses.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { StandbyChange } from '../../../proto/http/standbys.ts';
 import type { Change } from '../../proposer/submit.ts';
@@ -13,6 +14,7 @@ import { readVolume } from '../../volumes/rules/changes.ts';
 import { homeName } from '../../volumes/rules/copies.ts';
 import {
   activeStandby,
+  behindSinceMs,
   liveReports,
   pairReportOf,
   standbyGroup,
@@ -66,7 +68,11 @@ export function overrideChange(view: StoreView, order: FoundOrder): Change<Stand
     claims: [],
     ops: rows.flatMap((row) => {
       const copyId = `${nowMs.toString(36)}${row.home.standby?.minor}c`;
-      return forcePromotion(view, row, { nodeId: node.id, copyId }, nowMs);
+      const dataMs = node.id === row.home.nodeId ? 0 : behindSinceMs(row);
+      return [
+        ...forcePromotion(view, row, { nodeId: node.id, copyId }, nowMs),
+        ...lossOps(view, { name: row.id, source: `its copy on ${nodeName(node)}`, dataMs }, nowMs),
+      ];
     }),
     result: { Volumes, OperationID: '', Warnings, Token },
   };
@@ -113,7 +119,7 @@ function otherName(view: StoreView, row: VolumeRow, node: NodeRow): string {
 function lossesOf(view: StoreView, row: VolumeRow, node: NodeRow): readonly string[] {
   const chosen = nodeName(node);
   const other = otherName(view, row, node);
-  const { isInSync = false, isDoubted = false, sinceMs = 0 } = row.home.standby ?? {};
+  const sinceMs = behindSinceMs(row);
   const isHome = node.id === row.home.nodeId;
   const { reason, remedy } = standbyState(view, row) ?? {};
   const mayRun = !isHome && liveReports(view, row).home === undefined;
@@ -126,7 +132,7 @@ function lossesOf(view: StoreView, row: VolumeRow, node: NodeRow): readonly stri
     ...(isWaiting(view, row) && remedy === '' && whyNoTakeover(view, row) === undefined
       ? [`Volume ${row.id} should recover by itself, without a loss: ${reason}.`]
       : []),
-    !isHome && !isInSync && !isDoubted
+    !isHome && sinceMs > 0
       ? `The copy of ${row.id} on ${chosen} has been behind since ${formatRfc3339(sinceMs - (sinceMs % 1000))}, or longer. Every write that ${other} has acknowledged since then may be lost.`
       : `The copy of ${row.id} on ${chosen} may lack acknowledged writes that only ${other} has. Shoal cannot tell how many.`,
     ...(mayRun

@@ -83,3 +83,8 @@ export function standbyGroups(view: StoreView): readonly (readonly VolumeRow[])[
     return [group];
   });
 }
+
+/** Since when the standby has been behind; 0 if it is not known to be. */
+export function behindSinceMs({ home: { standby } }: VolumeRow): number {
+  return standby && !standby.isInSync && !standby.isDoubted ? standby.sinceMs : 0;
+}

@@ -5,10 +5,11 @@ import {
   type Incident,
   type IncidentRecord,
 } from '../../../proto/gen/objects.ts';
+import { levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
-/** A crash, a restart, a kill or a problem. See `manager/reports/timeline/incident-bounds.ts` for how long it stays. */
+/** A crash, a restart, a kill, a problem or a loss of data. See `manager/reports/timeline/incident-bounds.ts` for how long it stays. */
 export interface IncidentRow extends BaseRow {
   readonly record: IncidentRecord;
   readonly statusVersion: number;
@@ -32,6 +33,8 @@ export const incidents: TableDescription<IncidentRow, Incident> = plainTable({
       property: 'record',
       versionProperty: 'statusVersion',
       empty: newIncidentRecord,
+      levelOf: ({ kind, sinceMs }: IncidentRecord) =>
+        levelNeeded({ announcedLosses: kind === IncidentKind.incidentLoss || sinceMs > 0 }),
     },
   ],
   keys: ({ record: { kind, serviceId, nodeId, sources } }: IncidentRow) => [

@@ -1,4 +1,5 @@
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
+import { lossOps } from '../rules/losses.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { refused } from '../../../common/pure/errors.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
@@ -13,7 +14,7 @@ import {
   withHomeFields,
   volumesOfOperation,
 } from '../rules/changes.ts';
-import { copyOn } from '../rules/copies.ts';
+import { copyOn, leftAtMs } from '../rules/copies.ts';
 import { isBound } from '../rules/mounts.ts';
 import { describeVolume, isHostPath } from '../rules/policy.ts';
 import { getsShippedFiles, holdsOnlyShipped } from '../rules/shipped-copies.ts';
@@ -193,6 +194,14 @@ function homeChange(
   const home = setPlainHome(view, name, findNode(view, node.id), nowMs);
   const dataMs = from === 'stale' ? (survey.row?.home.sinceMs ?? 0) : 0;
   const series = beginSeries(view, name, nowMs);
+  const loss = {
+    name,
+    source: from === 'empty' ? undefined : `its copy on ${nodeName(node)}`,
+    dataMs: survey.row && leftAtMs(survey.row, copyOn(node, name)),
+  };
+  const givesUp = survey.row
+    ? shippedPart(view, survey) !== 'only'
+    : survey.volume.Copies.length > 1;
   return {
     reason: reasonWith(`volume ${verb}`, `${name} on ${nodeName(node)}${source}`),
     reads: [...[...names].flatMap((each) => readVolume(view, each)), ...series.reads],
@@ -204,6 +213,7 @@ function homeChange(
         ...(from && missedFields(view, name, runsAfter(view, name, dataMs), nowMs)),
       }),
       ...series.ops,
+      ...(givesUp ? lossOps(view, loss, nowMs) : []),
     ],
     result: undefined,
     needsFreshView: true,

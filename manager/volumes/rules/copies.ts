@@ -52,6 +52,12 @@ export function bringBack(name: string): string {
   return `bring back ${name} (if it runs, "shoal status" there says why it cannot connect)`;
 }
 
+/** The moment whose data a stale copy holds. It is known only for the copy of the previous generation, and otherwise 0. */
+export function leftAtMs({ home }: VolumeRow, copy: VolumeCopy | undefined): number {
+  const { state, generation } = copy?.record ?? {};
+  return state === CopyState.copySealed && generation === home.generation - 1 ? home.sinceMs : 0;
+}
+
 /** The name of the volume's home, also after that node was removed. */
 export function homeName(view: StoreView, volume: VolumeRow): string {
   const node = homeNode(view, volume);

@@ -7,7 +7,7 @@ import { nodeName, nodesNamed, nodeRefOf } from '../../specs/nodes/names.ts';
 import { isReporting } from '../../store/node-status.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { bringBack, copiesOf, standingOf } from './copies.ts';
+import { bringBack, copiesOf, leftAtMs, standingOf } from './copies.ts';
 import { isHostPath } from './policy.ts';
 import { strayImages } from '../../standby/rules/stray.ts';
 import { slotsBoundTo } from './users.ts';
@@ -60,24 +60,45 @@ export function chooseCopy(view: StoreView, volume: string): string {
   return `${first}choose the copy to use with ${commands.join(' or ')}`;
 }
 
+interface Recovery {
+  readonly command: string;
+  readonly source: string;
+  /** The moment whose data the source holds; 0 if that is unknown. */
+  readonly dataMs: number;
+}
+
+function recoverCommand(view: StoreView, row: VolumeRow, node: string, from: string): string {
+  return `"shoal volume recover ${shellQuote(row.id)} --to ${node} --from ${from}"${constraintNote(view, row, node)}`;
+}
+
+/** The ways to replace a lost home with older data, the newest data first. */
+export function recoveries(view: StoreView, row: VolumeRow): readonly Recovery[] {
+  const backup = {
+    command: recoverCommand(view, row, spareNode(view, row), 'backup'),
+    source: 'the backup',
+    dataMs: (successAtLocation(view, row.backups) ?? restoredBackup(view, row))?.atMs ?? 0,
+  };
+  const stale = (isHostPath(row.id) ? [] : copiesOf(view, row.id))
+    .filter(
+      ({ node, copy }) => isReporting(node) && !copy.empty && standingOf(row, copy) === 'stale',
+    )
+    .map(({ node, copy }) => ({
+      command: recoverCommand(view, row, nodeRefOf(view, node.id), 'stale'),
+      source: 'a stale copy',
+      dataMs: leftAtMs(row, copy),
+    }));
+  const all = hasSnapshot(view, row) ? [backup, ...stale] : stale;
+  return all.toSorted((left, right) => right.dataMs - left.dataMs);
+}
+
 /** The quoted commands that replace a lost home. An empty volume is offered only if no backup or older copy is known. */
 export function recoverCommands(view: StoreView, row: VolumeRow): string {
   const spare = spareNode(view, row);
-  const recover = (node: string, from: string): string =>
-    `"shoal volume recover ${shellQuote(row.id)} --to ${node} --from ${from}"${constraintNote(view, row, node)}`;
-  const backup = hasSnapshot(view, row) && recover(spare, 'backup');
-  const note = backupNote(view, row);
-  if (isHostPath(row.id))
-    return (
-      (backup ||
-        `"shoal volume adopt ${shellQuote(row.id)} ${spare}"${constraintNote(view, row, spare)}`) +
-      note
-    );
-  const older = copiesOf(view, row.id).find(
-    ({ node, copy }) => isReporting(node) && !copy.empty && standingOf(row, copy) === 'stale',
-  );
-  const stale = older && recover(nodeRefOf(view, older.node.id), 'stale');
-  return ([backup, stale].filter(Boolean).join(' or ') || recover(spare, 'empty')) + note;
+  const withoutData = isHostPath(row.id)
+    ? `"shoal volume adopt ${shellQuote(row.id)} ${spare}"${constraintNote(view, row, spare)}`
+    : recoverCommand(view, row, spare, 'empty');
+  const commands = recoveries(view, row).map(({ command }) => command);
+  return (commands.join(' or ') || withoutData) + backupNote(view, row);
 }
 
 /** True if a backup is at the current location, and no check has found it missing or damaged. */

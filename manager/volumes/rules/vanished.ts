@@ -1,5 +1,6 @@
 // Data that a home had and no longer has, although no user asked for its removal.
 import { lacksData } from '../../../common/pure/volumes/vanished-data.ts';
+import { lossOps } from './losses.ts';
 import {
   CopyState,
   type VolumeCopy,
@@ -93,6 +94,7 @@ export function giveUpData(view: StoreView, { id, home }: VolumeRow): Pick<Draft
   const series = beginSeries(view, id, view.clusterMs);
   const risks = endAcceptances(view, id);
   const givenUpCopyIds = home.standby ? home.givenUpCopyIds : allGivenUp(view, id);
+  const loss = home.vanishedAtMs > 0 ? lossOps(view, { name: id }, view.clusterMs) : [];
   const next = {
     ...home,
     ...notVanished,
@@ -102,6 +104,6 @@ export function giveUpData(view: StoreView, { id, home }: VolumeRow): Pick<Draft
   };
   return {
     reads: [...readVolume(view, id), ...series.reads, ...risks.reads],
-    ops: [putHome(id, next), ...series.ops, ...risks.ops],
+    ops: [putHome(id, next), ...series.ops, ...risks.ops, ...loss],
   };
 }

@@ -55,6 +55,8 @@ export class BackupsRig extends HomesRig {
   pause = {};
   /** What the nodes add to the result of a backup. */
   reported = {};
+  /** What the nodes change in a snapshot that they measure. */
+  measured = {};
   isAppendOnly = false;
   /** By location. */
   readonly repositories = new Map();
@@ -204,6 +206,8 @@ export class BackupsRig extends HomesRig {
     if (kind === 'check' || kind === 'backUp') this.repositories.set(location, stored);
     if (kind === 'readData') return { suspectFiles: stored.corruptFiles ?? [] };
     if (kind === 'inspect') return { inspection: fakeInspection(stored, value) };
+    if (value.measuredId)
+      return { snapshots: stored.snapshots.map((one) => ({ ...one, ...this.measured })) };
     if (kind !== 'backUp' && kind !== 'storeFile') return { snapshots: stored.snapshots };
     if (value.pass === BackupPass.passFlush) return { ...this.reported, repositoryId: 'repo' };
     if (value.pass === BackupPass.passWarm) return { warmSnapshotId: 'warm' };

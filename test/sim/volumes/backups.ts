@@ -58,6 +58,7 @@ export function simRepository(parts: RepositoryParts, location: string): Reposit
       const kept = all().filter(({ id }) => !ids.includes(id));
       storage.set(location, kept);
     },
+    restoredBytes: async ({ sizeBytes }) => sizeBytes,
     restore: async (id, target, signal) => {
       await work(signal);
       files.filled.set(target, find(id).writes);

@@ -13,7 +13,7 @@ import { explained } from '../../volumes/platform/file-errors.ts';
 import { CheckOutput, isRetryOf, packFile } from './check-output.ts';
 import { isMissingRepository, resticError } from './restic-errors.ts';
 import { parseLine } from './restic-output.ts';
-import { restoreSnapshot } from './restic-restore.ts';
+import { restoredBytes, restoreSnapshot } from './restic-restore.ts';
 import { unreadable, type Outcome, type ResticRunner } from './restic-runner.ts';
 import type { ScratchSpace } from './scratch-space.ts';
 
@@ -170,7 +170,8 @@ export class ResticChecker implements RepositoryChecker {
       volume && !isHostPath(volume.name) && volume.pairId === undefined
         ? dirname(volume.directory)
         : undefined;
-    await using scratch = await this.#parts.scratch.take(signal, sizeBytes, parent);
+    const neededBytes = await restoredBytes(this.#runner, { id, sizeBytes }, signal);
+    await using scratch = await this.#parts.scratch.take(signal, neededBytes, parent);
     const target = join(scratch.path, 'files');
     const cache = join(scratch.path, 'cache');
     await restoreSnapshot(
@@ -229,7 +230,7 @@ export class ResticChecker implements RepositoryChecker {
       'the storage does not let Shoal delete files',
     );
     return this.#runner.unlocking(signal, async () => {
-      await using restic = this.#runner.start([...args, '--no-cache'], signal, directory);
+      await using restic = this.#runner.start([...args, '--no-cache'], signal, { directory });
       restic.stdin.end();
       restic.stdout.resume();
       restic.onErrorLine((line) => {

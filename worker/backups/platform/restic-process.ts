@@ -20,6 +20,8 @@ export interface ResticCommand {
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly directory: string;
+  /** Writes that would make a file larger fail. */
+  readonly fileBytesMax?: number | undefined;
   /** restic is stopped after a period of this length without progress. */
   readonly stallMs: number;
   /** Gets the error output so far. After true, restic is stopped and counts as having exited with 1. */
@@ -47,8 +49,9 @@ export class ResticProcess implements AsyncDisposable {
   constructor(command: ResticCommand, signal: AbortSignal) {
     const { program, args, environment, directory, stallMs } = command;
     signal.throwIfAborted();
+    const limit = command.fileBytesMax ? ['prlimit', `--fsize=${command.fileBytesMax}`] : [];
     // The kernel sends the signal when the daemon dies. In its own session, ssh finds no terminal to ask on.
-    const child = startProgram('setpriv', ['--pdeathsig', 'INT', program, ...args], {
+    const child = startProgram('setpriv', ['--pdeathsig', 'INT', ...limit, program, ...args], {
       env: environment,
       cwd: directory,
       detached: true,

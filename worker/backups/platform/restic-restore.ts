@@ -2,6 +2,9 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { detailOf, resticError } from './restic-errors.ts';
 import type { ResticProcess } from './restic-process.ts';
 import type { ResticRunner } from './restic-runner.ts';
+import { digHoles, fillSparse, holesIn, zeroChunkId } from './sparse-files.ts';
+import type { SnapshotPart } from '../port.ts';
+import { explained } from '../../volumes/platform/file-errors.ts';
 import { watchWrites } from '../../volumes/platform/watch-writes.ts';
 
 const watchMs = 200;
@@ -13,20 +16,91 @@ const badContent =
 /** Before 0.17, restic says the same of a short file and of a broken connection, so only a repetition counts. */
 const shortRead = /^(Load\(<data\/[^)]*\)).*(?:ReadFull|retrying after \S+): (?:unexpected )?EOF/;
 const shortReadsMax = 5;
+/** Before 0.15, a file with this much in holes is streamed. That downloads its data twice, so smaller holes are dug afterwards. */
+const streamedHoleBytes = 134_217_728;
+/** The size beyond which restic cannot write a streamed file. It leaves ssh and rclone room for their own files. */
+const placeholderBytes = 1_048_576;
+
+interface Restore {
+  readonly id: string;
+  readonly target: string;
+  readonly only?: string | undefined;
+  readonly flags?: readonly string[];
+  readonly wrote?: ((bytes: number) => void) | undefined;
+}
 
 /**
- * Implements `Repository.restore`. It stops at the first sign of damage or of a full disk: restic
- * would retry each lost file for minutes, and then restore all the others before it fails.
+ * Implements `Repository.restore`. Before 0.15, restic allocates each file in full, and its tar
+ * archives lack hard links. So restic restores a very sparse file under a size limit, which leaves
+ * a short file with all its metadata and links, and `restic dump` then supplies the content.
  */
 export async function restoreSnapshot(
   runner: ResticRunner,
-  { id, target, flags }: Readonly<{ id: string; target: string; flags: readonly string[] }>,
+  restore: Restore,
   signal: AbortSignal,
-  wrote?: (bytes: number) => void,
 ): Promise<void> {
+  const { id, target, only, flags = [] } = restore;
   const sparse = await runner.flagIfKnown('restore', '--sparse', signal);
-  const args = ['restore', id, '--no-lock', '--quiet', '--target', target, ...sparse, ...flags];
-  await using restic = runner.start(args, signal);
+  const holes = sparse.length > 0 ? [] : await holesOf(runner, restore, signal);
+  const streamed = holes.filter(([, bytes]) => bytes >= streamedHoleBytes).map(([path]) => path);
+  // restic refuses `--exclude` together with `--include`.
+  const selection = only
+    ? [pattern('--include=', only), ...streamed.map((path) => pattern('--include=!', path))]
+    : streamed.map((path) => pattern('--exclude=', path));
+  await run(runner, { ...restore, flags: [...sparse, ...flags, ...selection] }, signal);
+  if (streamed.length > 0) {
+    const limited = ['--no-cache', ...streamed.map((path) => pattern('--include=', path))];
+    await run(runner, { id, target, flags: limited }, signal, placeholderBytes);
+  }
+  for (const [path] of holes) {
+    const work = streamed.includes(path)
+      ? fillSparse(target + path, outputOf(runner, id, ['dump', id, path], signal))
+      : digHoles(target + path);
+    await explained('restore a sparse file', work);
+  }
+}
+
+/** Implements `Repository.restoredBytes`. A small snapshot is not worth the search. */
+export async function restoredBytes(
+  runner: ResticRunner,
+  part: SnapshotPart,
+  signal: AbortSignal,
+): Promise<number> {
+  if (part.sizeBytes < streamedHoleBytes) return part.sizeBytes;
+  const skipsAll = (await runner.flagIfKnown('restore', '--sparse', signal)).length > 0;
+  const skipped = (await holesOf(runner, part, signal))
+    .filter(([, bytes]) => skipsAll || bytes >= streamedHoleBytes)
+    .reduce((sum, [, bytes]) => sum + bytes, 0);
+  return Math.max(0, part.sizeBytes - skipped);
+}
+
+/** The paths with holes. A name that is not UTF-8 cannot be given to restic, so its file counts as dense. */
+async function holesOf(
+  runner: ResticRunner,
+  { id, only }: Pick<Restore, 'id' | 'only'>,
+  signal: AbortSignal,
+): Promise<(readonly [path: string, bytes: number])[]> {
+  const args = ['find', '--json', '--snapshot', id, '--blob', zeroChunkId];
+  return [...(await holesIn(outputOf(runner, id, args, signal)))].filter(
+    ([path]) => `${path}/`.startsWith(`${only ?? ''}/`) && !path.includes('\uFFFD'),
+  );
+}
+
+function pattern(flag: string, path: string): string {
+  return flag + path.replaceAll(/[\\*?[\]]/g, String.raw`\$&`);
+}
+
+/** Stops at the first sign of damage or of a full disk: restic would retry each lost file for minutes, and then restore all the others before it fails. */
+async function run(
+  runner: ResticRunner,
+  { id, target, flags = [], wrote }: Restore,
+  signal: AbortSignal,
+  fileBytesMax?: number,
+): Promise<void> {
+  const args = ['restore', id, '--no-lock', '--quiet', '--target', target, ...flags];
+  await using restic = runner.start(args, signal, { fileBytesMax });
+  const isExpected = (line: string): boolean =>
+    fileBytesMax !== undefined && line.endsWith(': file too large');
   using _ = watchWrites(restic.pid, wrote);
   restic.stdin.end();
   restic.stdout.resume();
@@ -35,7 +109,7 @@ export async function restoreSnapshot(
     const lines = restic.stderr.split('\n').slice(0, -1);
     const damage = damageIn(lines);
     if (damage !== undefined) return damaged(runner, id, damage);
-    const stderr = lines.find((line) => line.startsWith('ignoring error'));
+    const stderr = lines.find((line) => line.startsWith('ignoring error') && !isExpected(line));
     return stderr === undefined ? undefined : resticError({ code: 1, stderr }, runner.access);
   };
   const watch = setInterval(() => {
@@ -43,12 +117,33 @@ export async function restoreSnapshot(
     if (error !== undefined) restic.stop(error);
   }, watchMs);
   const exit = await restic.exit().finally(() => clearInterval(watch));
-  if (exit.code !== 0 || exit.stderr.includes('ignoring error'))
-    throw failure() ?? resticError(exit, runner.access);
+  const error = failure();
+  if (error) throw error;
+  const hasHitLimit =
+    fileBytesMax !== undefined && /^Fatal: There were \d+ errors/m.test(exit.stderr);
+  if (exit.code !== 0 && !hasHitLimit) throw resticError(exit, runner.access);
+}
+
+/** Streams the output of a command that reads snapshot `id`. */
+export async function* outputOf(
+  runner: ResticRunner,
+  id: string,
+  args: string[],
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  await using restic = runner.start([...args, '--no-lock', '--quiet'], signal);
+  restic.stdin.end();
+  using _watch = stopAtDamage(runner, restic, id);
+  try {
+    yield* restic.stdout as AsyncIterable<Uint8Array>;
+  } catch (error) {
+    restic.stop(error);
+  }
+  runner.succeeded(await restic.exit());
 }
 
 /** Stops a restic that reads snapshot `id` at the first sign of damage, until the result is disposed of. */
-export function stopAtDamage(runner: ResticRunner, restic: ResticProcess, id: string): Disposable {
+function stopAtDamage(runner: ResticRunner, restic: ResticProcess, id: string): Disposable {
   return setInterval(() => {
     const damage = damageIn(restic.stderr.split('\n').slice(0, -1));
     if (damage !== undefined) restic.stop(damaged(runner, id, damage));

@@ -15,7 +15,7 @@ import {
   retriesInVain,
 } from './restic-errors.ts';
 import { ResticLocks, type SeenLocks } from './restic-locks.ts';
-import { ResticProcess, type ResticExit } from './restic-process.ts';
+import { ResticProcess, type ResticCommand, type ResticExit } from './restic-process.ts';
 import { ResticRuns } from './restic-runs.ts';
 import { deadlines } from '../../deadlines.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
@@ -40,6 +40,8 @@ export interface ResticOptions {
   /** Replaces `deadlines.backupStallMs`. */
   readonly stallMs?: number;
 }
+
+type Setting = Partial<Pick<ResticCommand, 'directory' | 'fileBytesMax'>>;
 
 export type Outcome = ResticExit & { readonly stdout: string };
 
@@ -126,7 +128,11 @@ export class ResticRunner {
   }
 
   /** For a command whose input or output is a stream. */
-  start(args: readonly string[], signal: AbortSignal, directory = '/'): ResticProcess {
+  start(
+    args: readonly string[],
+    signal: AbortSignal,
+    { directory = '/', fileBytesMax }: Setting = {},
+  ): ResticProcess {
     const { location, password } = this.access;
     const given = [...this.access.environment].filter(([name]) => !reserved.test(name));
     if ([location, password, ...given.flat()].some((text) => text.includes('\0')))
@@ -147,7 +153,7 @@ export class ResticRunner {
     const givesUp = (stderr: string): boolean =>
       retriesInVain(stderr) || (readsLock && stderr.includes('Load(<lock/'));
     const restic = new ResticProcess(
-      { program, args: all, environment, directory, stallMs, givesUp },
+      { program, args: all, fileBytesMax, environment, directory, stallMs, givesUp },
       signal,
     );
     void this.#options.cache?.useUntil(restic.exit());

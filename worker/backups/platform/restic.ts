@@ -16,6 +16,7 @@ import type {
   SavedSnapshot,
   StoredSnapshot,
   TreeSource,
+  SnapshotPart,
 } from '../port.ts';
 import { explained } from '../../volumes/platform/file-errors.ts';
 import {
@@ -35,7 +36,7 @@ import {
 import { parseLine } from './restic-output.ts';
 import type { ResticProcess } from './restic-process.ts';
 import { ResticRunner, unreadable, type Outcome, type ResticOptions } from './restic-runner.ts';
-import { restoreSnapshot, stopAtDamage } from './restic-restore.ts';
+import { outputOf, restoredBytes, restoreSnapshot } from './restic-restore.ts';
 import { jsonLines } from '../../../common/platform/engine/lines.ts';
 
 /** Keeps a command line well below the kernel's limit. */
@@ -81,7 +82,7 @@ export class Restic implements Repository {
     const args = ['backup', '--json', '--tag', source.tag, ...parent, '--', basename(path)];
     const attempt = async (): Promise<Outcome> => {
       await using directory = await explained('read the volume', reopen(dirname(path)));
-      await using restic = this.#runner.start(args, signal, pathIn(directory));
+      await using restic = this.#runner.start(args, signal, { directory: pathIn(directory) });
       restic.stdin.end();
       const outcome = await readBackup(restic, source.progress);
       // restic would store a link that has taken the tree's place, and succeed.
@@ -149,13 +150,16 @@ export class Restic implements Repository {
 
   restore(id: string, target: string, signal: AbortSignal, more?: RestoreOptions): Promise<void> {
     const { only, wrote } = more ?? {};
-    const flags = only ? ['--include', only.replaceAll(/[\\*?[\]]/g, String.raw`\$&`)] : [];
-    return restoreSnapshot(this.#runner, { id, target, flags }, signal, wrote);
+    return restoreSnapshot(this.#runner, { id, target, only, wrote }, signal);
+  }
+
+  restoredBytes(part: SnapshotPart, signal: AbortSignal): Promise<number> {
+    return restoredBytes(this.#runner, part, signal);
   }
 
   async *entries(job: SnapshotPathJob, signal: AbortSignal): AsyncGenerator<SnapshotEntry> {
     const args = ['ls', '--json', `--recursive=${job.isRecursive}`, job.snapshot, job.path];
-    for await (const line of jsonLines(this.#read(job.snapshot, args, signal))) {
+    for await (const line of jsonLines(outputOf(this.#runner, job.snapshot, args, signal))) {
       const path = textOf(line, 'path');
       const type = textOf(line, 'type');
       const modifiedMs = Math.max(0, Date.parse(textOf(line, 'mtime')) || 0);
@@ -164,20 +168,7 @@ export class Restic implements Repository {
   }
 
   dump(id: string, fileName: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    return this.#read(id, ['dump', id, `/${fileName}`], signal);
-  }
-
-  /** Streams the output of a command that reads snapshot `id`. */
-  async *#read(id: string, args: string[], signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    await using restic = this.#runner.start([...args, '--no-lock', '--quiet'], signal);
-    restic.stdin.end();
-    using _watch = stopAtDamage(this.#runner, restic, id);
-    try {
-      yield* restic.stdout as AsyncIterable<Uint8Array>;
-    } catch (error) {
-      restic.stop(error);
-    }
-    this.#runner.succeeded(await restic.exit());
+    return outputOf(this.#runner, id, ['dump', id, `/${fileName}`], signal);
   }
 
   /** Returns whether the repository exists. Unlike a listing, which may be long, this has a time limit. */

@@ -330,3 +330,40 @@ test('warns of a command that its mode never runs', async () => {
     'label shoal.backup.command has no effect with shoal.backup.mode=stop',
   ]);
 });
+
+describe('a backup is no problem and no failure', () => {
+  test.each([
+    ['after --cancel', 'stop', (rig) => rig.api.volumes.cancel(admin, 'data', 'backup')],
+    [
+      'after the removal of its service',
+      'pause',
+      (rig) => rig.fixture.change(removeServiceChange(rig.view, 'db')),
+    ],
+  ])('%s', async (_, mode, cancel) => {
+    const rig = await setUp({ schedule: '@daily', mode });
+    const { promise, reject } = Promise.withResolvers();
+    rig.hooks.warm = rig.hooks.pause = () => promise;
+    await rig.pass(24 * hourMs);
+    await cancel(rig);
+    reject(new ShoalError('storageFailed', 'it has ended'));
+    rig.hooks = {};
+    await rig.pass();
+    expect([messages(rig), rig.volume().backups.failures]).toEqual([[], 0]);
+    await rig.pass(2 * hourMs);
+    expect(messages(rig)).toEqual([]);
+  });
+
+  test('and the command that waits for it learns that nothing was stored', async () => {
+    const rig = await setUp({ mode: 'stop' });
+    await rig.backUp();
+    const { promise, resolve } = Promise.withResolvers();
+    rig.hooks.warm = () => promise;
+    await rig.backUp();
+    await rig.api.volumes.cancel(admin, 'data', 'backup');
+    resolve();
+    await rig.pass();
+    const status = await rig.backups.status(operator, 'data');
+    expect(status).toMatchObject({ Served: 2, Failed: true, Error: 'it was cancelled' });
+    expect(await rig.backUp()).toMatchObject({ Served: 3, Failed: false, Error: '' });
+  });
+});

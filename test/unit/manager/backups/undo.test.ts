@@ -147,6 +147,13 @@ describe('a restore', () => {
     expect(rig.volume().operation).toBeUndefined();
   });
 
+  test('that fits without the holes of its files begins', async () => {
+    const { rig } = await setUp({ sizes: [1001] });
+    rig.measured = { sizeBytes: 1000 };
+    await rig.restore();
+    expect(rig.steps).toContain('swap@n2');
+  });
+
   test('does not list again after its dry run', async () => {
     const { rig } = await setUp();
     await rig.restore({ Snapshot: (await rig.restore({ DryRun: true })).Snapshot.ID });

@@ -1,9 +1,15 @@
 /** Runs `shoal volume standby` against the control API. */
 import { describe, expect, it } from 'vitest';
+import { comebackRemedy } from '../../../../manager/reports/problems/comeback.ts';
 import { runVolumeStandby } from '../../../../cli/commands/standby/standby.ts';
 import { addChange } from '../../../../manager/standby/api/standby-changes.ts';
 import { putHome, putOperation } from '../../../../manager/volumes/rules/changes.ts';
-import { Conversion, NodeState, VolumeOperationState } from '../../../../proto/gen/objects.ts';
+import {
+  Conversion,
+  NodeState,
+  Table,
+  VolumeOperationState,
+} from '../../../../proto/gen/objects.ts';
 import { db, gib, mount, sized, StandbyLabelRig } from '../../../lib/manager/standby-label-rig.ts';
 
 class Rig extends StandbyLabelRig {
@@ -155,7 +161,14 @@ it('promote takes only a whole copy of a waiting volume, after saying what may b
   await expect(promote('n2')).rejects.toThrow('does not respond');
   await expect(promote('n3', false)).rejects.toThrow('nothing was changed');
   expect(rig.text).toMatch(/behind since .* may be lost.*Switch it off.*kept as diverged/s);
+  const { view } = rig.fixture;
+  expect(comebackRemedy(view, id, home.standby.sinceMs + 300_000)).toMatch(
+    /^run "shoal volume standby promote shop_data n3" .* 5 minutes old/,
+  );
   expect(await promote('n3')).toContain('n3 serves shop_data');
+  expect(view.rows(Table.incidents).map(({ record }) => record)).toMatchObject([
+    { name: id, sinceMs: home.standby.sinceMs },
+  ]);
   const { standby, staleCopyIds } = rig.row().home;
   expect([standby.standbyCopyId, ...staleCopyIds]).not.toContain(home.standby.homeCopyId);
 });

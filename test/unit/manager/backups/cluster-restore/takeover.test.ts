@@ -120,6 +120,9 @@ test.each([
     .nodes()
     .filter(({ spec, lifecycle }) => [spec.role, lifecycle.role].includes(NodeRole.manager));
   expect(managers.map(({ id }) => id)).toEqual(['new']);
+  expect(view.rows(Table.incidents).map(({ record }) => record.cause)).toEqual([
+    expect.stringContaining("the cluster's state continues from a backup, as of"),
+  ]);
   expect(view.cluster().lifecycle).toMatchObject({ incarnation: 5, founderRaftId: 77 });
   expect(view.revision).toBeGreaterThan(fixture.view.revision + 2 ** 32);
   expect(removedRaftIds(view)).toEqual([bootstrap.raftId]);

@@ -43,16 +43,11 @@ describe('causes', () => {
     return rig;
   }
 
-  test('a dead node explains its volume, its service and the site, but no older failure', () => {
+  test('the volume of a dead node leads, and explains its service and the site, but no older failure', () => {
     const rig = outage();
     expect(groups(rig, failing(rig, minuteMs))).toEqual([
-      [
-        'critical',
-        'node-down n1',
-        'volume-home-unavailable data',
-        'service-down db',
-        'route-failing web',
-      ],
+      ['critical', 'volume-home-unavailable data', 'service-down db', 'route-failing web'],
+      ['warning', 'node-down n1'],
     ]);
     expect(
       rig
@@ -60,7 +55,7 @@ describe('causes', () => {
         .map(({ Cause }) => Cause)
         .join(),
     ).not.toContain('give up');
-    expect(groups(rig, failing(rig, 10 * minuteMs))).toHaveLength(2);
+    expect(groups(rig, failing(rig, 10 * minuteMs))).toHaveLength(3);
   });
 
   test('a drain explains the services that it has stopped, but none that fails afterwards', () => {
@@ -131,7 +126,7 @@ describe('causes', () => {
     rig.nodeState('n3', NodeState.nodeDown);
     expect(groups(rig).map(([level]) => level)).toEqual(['maintenance', 'warning']);
     rig.run(2 * minuteMs);
-    expect(groups(rig).map(([level]) => level)).toEqual(['critical', 'warning']);
+    expect(groups(rig).map(([level]) => level)).toEqual(['critical', 'warning', 'warning']);
   });
 
   test.each(['upgrade', 'reboot'])(
@@ -156,7 +151,7 @@ describe('causes', () => {
     'a lock with %o excuses nothing',
     (fields) => {
       const rig = outage({ verb: 'upgrade', node: 'n1', ...fields });
-      expect(groups(rig).map(([level]) => level)).toEqual(['critical']);
+      expect(groups(rig).map(([level]) => level)).toEqual(['critical', 'warning']);
     },
   );
 
