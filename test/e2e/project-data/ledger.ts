@@ -21,11 +21,21 @@ export class Ledger {
   }
 
   /** Keeps writing, whether or not the database answers. */
-  async writeUntil(signal: AbortSignal): Promise<void> {
+  async writeUntil(signal: AbortSignal, pauseMs = 1000): Promise<void> {
     while (!signal.aborted) {
       await this.#write().catch(() => undefined);
-      await sleep(1000, undefined, { signal }).catch(() => undefined);
+      await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
     }
+  }
+
+  /** How many writes the database has acknowledged. */
+  get count(): number {
+    return this.#acknowledged.length;
+  }
+
+  /** From now on expects only the first `count` acknowledged writes, as after a restore. */
+  rewind(count: number): void {
+    this.#acknowledged.length = count;
   }
 
   /** Waits until the database takes a write, and expects that it has never lacked an acknowledged one. */
@@ -63,6 +73,37 @@ export function postgresLedger(cluster: Cluster, port: number): Ledger {
       '-XAtqc',
       statements(id),
       `host=${address} port=${port} user=postgres`,
+    ]),
+  );
+}
+
+export function mariaLedger(cluster: Cluster): Ledger {
+  const create = 'create table if not exists inserted (id bigint primary key)';
+  return new Ledger('MariaDB', (id) =>
+    ask(cluster, id, (address) => [
+      'mariadb',
+      '--no-defaults',
+      `--host=${address}`,
+      '-NBe',
+      `${create}; ${statements(id)}`,
+      'app',
+    ]),
+  );
+}
+
+export function redisLedger(cluster: Cluster): Ledger {
+  const script = "redis.call('sadd', KEYS[1], ARGV[1]); return redis.call('smembers', KEYS[1])";
+  return new Ledger('Redis', (id) =>
+    ask(cluster, id, (address) => [
+      'redis-cli',
+      '-e',
+      '-h',
+      address,
+      'eval',
+      script,
+      '1',
+      'inserted',
+      String(id),
     ]),
   );
 }

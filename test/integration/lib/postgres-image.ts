@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 
-import { loadDebianImage, type ImageFiles } from './debian-image.ts';
+import { loadDebianImage, type DebianImage, type ImageFiles } from './debian-image.ts';
 
 /** The data directory of the image that `loadPostgresImage` makes. */
 export const postgresData = '/var/lib/postgresql/data';
@@ -8,7 +8,7 @@ export const postgresData = '/var/lib/postgresql/data';
 /** Like the official image, it initializes an empty data directory, so a wrong volume looks like a healthy database. */
 const entrypoint = `#!/bin/sh -e
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
-  initdb --no-sync --auth trust --no-locale --encoding UTF8
+  initdb --no-sync --auth trust --no-locale --encoding UTF8 \${POSTGRES_INITDB_WALDIR:+--waldir "$POSTGRES_INITDB_WALDIR"}
   echo 'host all all all trust' >>"$PGDATA/pg_hba.conf"
   echo 'create table inserted (id bigint primary key)' | postgres --single postgres
   [ -z "$SYNC_AFTER_INITDB" ] || sync -f "$PGDATA"
@@ -30,6 +30,7 @@ export async function loadPostgresImage(
   reference: string,
   changes: readonly string[] = [],
   files: ImageFiles = {},
+  { programs = [], setup = '' }: Partial<Pick<DebianImage, 'programs' | 'setup'>> = {},
 ): Promise<void> {
   const version = await postgresVersion();
   const home = `/usr/lib/postgresql/${version}`;
@@ -39,6 +40,7 @@ export async function loadPostgresImage(
         (name) => `${home}/bin/${name}`,
       ),
       ...['plpgsql', 'dict_snowball'].map((name) => `${home}/lib/${name}.so`),
+      ...programs,
     ],
     trees: [
       `/usr/share/postgresql/${version}`,
@@ -50,7 +52,7 @@ export async function loadPostgresImage(
       '/etc/passwd': 'postgres:x:999:999::/tmp:/bin/sh\n',
       ...files,
     },
-    setup: `mkdir -p .${postgresData}; chmod 700 .${postgresData}; chown 999:999 .${postgresData}`,
+    setup: `mkdir -p .${postgresData}; chmod 700 .${postgresData}; chown 999:999 .${postgresData}\n${setup}`,
     changes: [
       `ENV PATH=${home}/bin:/bin PGDATA=${postgresData} PGHOST=/tmp`,
       'USER postgres',
