@@ -2,13 +2,16 @@
 import {
   type CheckpointCopy,
   type CheckpointVolume,
+  type KeptData,
   PauseMethod,
   readCheckpointCopy,
   readCheckpointVolume,
+  readKeptData,
   readRepositoryDamage,
   type RepositoryDamage,
   writeCheckpointCopy,
   writeCheckpointVolume,
+  writeKeptData,
   writeRepositoryDamage,
 } from './objects.ts';
 import { type Draft, noEntries, noItems, Reader, Writer } from './wire.ts';
@@ -1466,11 +1469,11 @@ export interface RestoreVolumeJob {
   readonly pairId: string;
   /** Stages a copy of this checkpoint instead of a snapshot, and uses no repository. */
   readonly checkpointId: string;
-  /** The volume whose part of the checkpoint is copied, if it is not `name`. */
+  /** The volume whose checkpoint or replaced content is copied, if it is not `name`. */
   readonly sourceName: string;
   /** The swap keeps the former content under this id, even if it is empty. */
   readonly keepAs: string;
-  /** The disk space that the copy of the checkpoint needs. */
+  /** The disk space that the copy of the checkpoint needs. With 0, the node measures it. */
   readonly sizeBytes: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -1770,6 +1773,8 @@ export interface SnapshotPathJob {
   readonly path: string;
   /** For `list_files`: also what the subdirectories hold. */
   readonly isRecursive: boolean;
+  /** Reads this checkpoint or replaced content instead of a snapshot, and uses no repository. */
+  readonly kept: KeptData | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1780,6 +1785,7 @@ export function newSnapshotPathJob(fields: Partial<SnapshotPathJob> = {}): Snaps
     snapshot: fields.snapshot ?? '',
     path: fields.path ?? '',
     isRecursive: fields.isRecursive ?? false,
+    kept: fields.kept,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1800,16 +1806,22 @@ export function writeSnapshotPathJob(writer: Writer, value: SnapshotPathJob): vo
   if (value.snapshot !== '') writer.string(10, value.snapshot);
   if (value.path !== '') writer.string(18, value.path);
   if (value.isRecursive) writer.bool(24, value.isRecursive);
+  if (value.kept !== undefined) {
+    const mark = writer.begin(7362);
+    writeKeptData(writer, value.kept);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const snapshotPathJobFields: readonly number[] = [1, 2, 3];
+const snapshotPathJobFields: readonly number[] = [1, 2, 3, 920];
 
 export function readSnapshotPathJob(reader: Reader): SnapshotPathJob {
   const value: Draft<SnapshotPathJob> = {
     snapshot: '',
     path: '',
     isRecursive: false,
+    kept: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1824,6 +1836,12 @@ export function readSnapshotPathJob(reader: Reader): SnapshotPathJob {
       case 24:
         value.isRecursive = reader.bool('isRecursive');
         break;
+      case 7362: {
+        const outerEnd = reader.enter('kept');
+        value.kept = readKeptData(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, snapshotPathJobFields, unknown);
     }

@@ -7844,7 +7844,7 @@ export interface VolumeOperation {
   readonly missedRuns: readonly string[];
   /** The stack whose `DataRollback` this restore carries out. Its volumes may have different homes. */
   readonly rollbackOf: string;
-  /** A restore reads this copy of another volume on its node. */
+  /** A restore reads this copy of another volume on its node. Without an id, `snapshot` or `replaced_id` is of that volume. */
   readonly source: CheckpointCopy | undefined;
   /** The backup that has `snapshot`. */
   readonly restored: BackupSuccess | undefined;
@@ -8320,10 +8320,16 @@ export interface StackCopy {
   readonly sources: readonly string[];
   /** See `Allowance` of the HTTP API. */
   readonly allowed: readonly string[];
-  /** The source volume of each own volume, until all are filled from one checkpoint. */
+  /** The source volume of each own volume, until all are filled. */
   readonly unfilled: ReadonlyMap<string, string>;
   /** Its unguarded routes and its ports are closed. A copy that 0.7.0 made is open although `allowed` lacks `visitors`. Needs the feature `privatePorts`. */
   readonly isClosed: boolean;
+  /** The id of `--at`, or empty for the current data. This and the next two fields need the feature `keptData`. */
+  readonly at: string;
+  /** Until all volumes are filled: the sources that are not read from a new checkpoint. */
+  readonly kept: readonly KeptData[];
+  /** It has no scheduled backups and no alerts unless `allowed` names them. A copy that 0.7.0 made keeps both. */
+  readonly isQuiet: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8335,6 +8341,9 @@ export function newStackCopy(fields: Partial<StackCopy> = {}): StackCopy {
     allowed: fields.allowed ?? noItems,
     unfilled: fields.unfilled ?? noEntries,
     isClosed: fields.isClosed ?? false,
+    at: fields.at ?? '',
+    kept: fields.kept ?? noItems,
+    isQuiet: fields.isQuiet ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8356,10 +8365,17 @@ export function writeStackCopy(writer: Writer, value: StackCopy): void {
   for (const item of value.allowed) writer.string(18, item);
   writer.stringMap(26, value.unfilled);
   if (value.isClosed) writer.bool(32, value.isClosed);
+  if (value.at !== '') writer.string(7362, value.at);
+  for (const item of value.kept) {
+    const mark = writer.begin(7370);
+    writeKeptData(writer, item);
+    writer.finish(mark);
+  }
+  if (value.isQuiet) writer.bool(7376, value.isQuiet);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackCopyFields: readonly number[] = [1, 2, 3, 4];
+const stackCopyFields: readonly number[] = [1, 2, 3, 4, 920, 921, 922];
 
 export function readStackCopy(reader: Reader): StackCopy {
   const value: Draft<StackCopy> = {
@@ -8367,6 +8383,9 @@ export function readStackCopy(reader: Reader): StackCopy {
     allowed: noItems,
     unfilled: noEntries,
     isClosed: false,
+    at: '',
+    kept: noItems,
+    isQuiet: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8384,8 +8403,102 @@ export function readStackCopy(reader: Reader): StackCopy {
       case 32:
         value.isClosed = reader.bool('isClosed');
         break;
+      case 7362:
+        value.at = reader.string('at');
+        break;
+      case 7370: {
+        const outerEnd = reader.enter('kept');
+        value.kept = reader.added('kept', value.kept, readKeptData(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7376:
+        value.isQuiet = reader.bool('isQuiet');
+        break;
       default:
         unknown = reader.skip(tag, stackCopyFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What Shoal has kept of a volume. One of the three ids is set. */
+export interface KeptData {
+  readonly name: string;
+  /** The node that has it, or that reads the snapshot. */
+  readonly nodeId: string;
+  readonly checkpointId: string;
+  readonly replacedId: string;
+  readonly snapshot: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A KeptData of `fields`, with defaults for the rest. */
+export function newKeptData(fields: Partial<KeptData> = {}): KeptData {
+  const value: KeptData = {
+    name: fields.name ?? '',
+    nodeId: fields.nodeId ?? '',
+    checkpointId: fields.checkpointId ?? '',
+    replacedId: fields.replacedId ?? '',
+    snapshot: fields.snapshot ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeKeptData(value: KeptData): Uint8Array {
+  const writer = new Writer();
+  writeKeptData(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeKeptData(bytes: Uint8Array): KeptData {
+  return readKeptData(new Reader(bytes, 'KeptData'));
+}
+
+export function writeKeptData(writer: Writer, value: KeptData): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.nodeId !== '') writer.string(18, value.nodeId);
+  if (value.checkpointId !== '') writer.string(26, value.checkpointId);
+  if (value.replacedId !== '') writer.string(34, value.replacedId);
+  if (value.snapshot !== '') writer.string(42, value.snapshot);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const keptDataFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readKeptData(reader: Reader): KeptData {
+  const value: Draft<KeptData> = {
+    name: '',
+    nodeId: '',
+    checkpointId: '',
+    replacedId: '',
+    snapshot: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 26:
+        value.checkpointId = reader.string('checkpointId');
+        break;
+      case 34:
+        value.replacedId = reader.string('replacedId');
+        break;
+      case 42:
+        value.snapshot = reader.string('snapshot');
+        break;
+      default:
+        unknown = reader.skip(tag, keptDataFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

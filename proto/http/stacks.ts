@@ -47,7 +47,7 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   readonly Prune?: boolean | undefined;
   /** Makes a new stack a preview, or changes a preview's lifetime. */
   readonly ExpiresSeconds?: number | undefined;
-  /** Starts a new stack on a copy of this stack's data. */
+  /** Starts a new stack on a copy of this stack's data. `STACK@ID` reads a snapshot, a checkpoint or replaced content, and needs the admin role. */
   readonly DataFrom?: string | undefined;
   /** Lifts these limits of such a stack for good. */
   readonly Allow?: readonly Allowance[] | undefined;
@@ -243,6 +243,8 @@ export interface ReleaseSummary {
   readonly DataBefore?: number | undefined;
   /** With `DataBefore`: whether the replaced data fits a release, which an undo needs. */
   readonly DataUndoable?: boolean | undefined;
+  /** With `DataBefore`: the id of the content that the rollback has replaced. */
+  readonly DataReplaced?: string | undefined;
   /** With `Failure`, or for `compose run --checkpoint`: how to undo what was done to the data. Empty if there is no need or no way. */
   readonly DataAdvice?: string | undefined;
   /** After a requested or an automatic rollback: the routes that then failed their probes. */
@@ -357,7 +359,7 @@ export interface StackRemoval {
   readonly Warnings: readonly string[];
 }
 
-export type Allowance = 'visitors' | 'outbound' | 'networks' | 'cron';
+export type Allowance = 'visitors' | 'outbound' | 'networks' | 'cron' | 'backups' | 'alerts';
 
 /** What a stack on a copy of another's data lacks until it is allowed. */
 export const allowances: Readonly<Record<Allowance, string>> = {
@@ -365,4 +367,6 @@ export const allowances: Readonly<Record<Allowance, string>> = {
   outbound: 'outbound traffic',
   networks: 'external networks',
   cron: 'cron runs',
+  backups: 'scheduled backups',
+  alerts: 'alerts',
 };

@@ -30,7 +30,7 @@ export interface ExportQuery {
   readonly node?: string | undefined;
   /** Pauses the volume's containers for a local copy, and reads that. */
   readonly pause?: boolean | undefined;
-  /** Reads this snapshot instead of the volume: an id, or `latest`. */
+  /** Reads kept data instead of the volume: a snapshot's id, `latest`, `before-N` for the checkpoint of release N, or the id of replaced content. */
   readonly snapshot?: string | undefined;
   /** Reads only this file or directory of the snapshot. */
   readonly path?: string | undefined;

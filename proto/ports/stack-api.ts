@@ -57,6 +57,7 @@ export interface Project {
   readonly lifetimeMs?: number | undefined;
   readonly lookups?: string;
   readonly dataFrom?: string;
+  readonly dataAt?: string;
   readonly allow?: readonly string[];
   /** Present if the only service is to run as a one-off. */
   readonly oneOff?: OneOffOptions | undefined;

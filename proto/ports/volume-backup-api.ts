@@ -12,7 +12,7 @@ import type { RequestContext } from '../../common/ports/api-call.ts';
 
 export interface SnapshotPath {
   readonly name: string;
-  /** An id or a prefix of it. Empty or `latest` for the newest. */
+  /** An id or a prefix of it. Empty or `latest` for the newest. `export` and `files` also take what `isLocalId` accepts. */
   readonly ref: string;
   readonly path?: string;
   readonly isRecursive?: boolean | undefined;

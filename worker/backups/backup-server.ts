@@ -18,7 +18,6 @@ import { Housekeeper } from './housekeeper.ts';
 import { isCheckJob, runCheckJob, type CheckJob } from './check-jobs.ts';
 import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
 import type { Repository } from './port.ts';
-import { listFiles } from './snapshot-files.ts';
 import { manualTags } from './snapshot-tags.ts';
 import {
   describeSnapshot,
@@ -169,7 +168,9 @@ export class BackupServer implements StreamHandler {
       case 'exportSnapshot':
         return await this.#archives.exportSnapshot(repository, job.value, stream);
       case 'listFiles':
-        return newBackupResult({ entries: await listFiles(repository, job.value, signal) });
+        return newBackupResult({
+          entries: await this.#archives.list(repository, job.value, signal),
+        });
       case 'dump':
         return await dump(repository, job.value.snapshot, stream);
       case 'storeFile': {

@@ -75,9 +75,15 @@ export interface Unpacking {
 export interface Archives {
   /** Throws unless the archive is whole and has files. Returns the name of its only top entry if that is a directory, or no text. */
   unpack(unpacking: Unpacking, signal: AbortSignal): Promise<string>;
-  /** Returns false if a file changed while it was read. */
+  /** Lists a path of a directory that does not change, as `listFiles` does. @throws ShoalError `notFound` */
+  entries(
+    directory: string,
+    job: Pick<SnapshotPathJob, 'path' | 'isRecursive'>,
+    signal: AbortSignal,
+  ): AsyncIterable<SnapshotEntry>;
+  /** Packs the directory, or only `path` in it. Returns false if a file changed while it was read. */
   pack(
-    volume: Pick<HostVolume, 'directory'> & Pick<Unpacking, 'root'>,
+    volume: Pick<HostVolume, 'directory'> & Pick<Unpacking, 'root'> & { readonly path?: string },
     write: (bytes: Uint8Array) => Promise<void>,
     signal: AbortSignal,
   ): Promise<boolean>;

@@ -49,8 +49,10 @@ export interface ShadowCopies {
   kept(): Promise<readonly KeptCopy[]>;
   /** What the removal of these copies, which are on one disk, frees. */
   freedBy(copies: readonly KeptCopy[], signal: AbortSignal): Promise<Amount>;
-  /** Copies one into `target`, as its only entry. @throws ShoalError `notFound` */
-  copyKept(copy: KeptName, target: string, signal: AbortSignal, wrote?: Wrote): Promise<void>;
+  /** The directory with a copy's files. Undefined as soon as its removal has begun. */
+  keptTree(copy: KeptName): Promise<string | undefined>;
+  /** Copies a directory into `target`, as its only entry. */
+  copyTree(tree: string, target: string, signal: AbortSignal, wrote?: Wrote): Promise<void>;
   /** A copy that is already gone is no error. */
   removeKept(copy: KeptName): Promise<void>;
 }

@@ -34,10 +34,13 @@ export async function listFiles(
   signal: AbortSignal,
 ): Promise<readonly SnapshotEntry[]> {
   const entries: SnapshotEntry[] = [];
-  const keep = (entry: SnapshotEntry): void => {
-    if (entries.push({ ...entry, path: entry.path.replace(/^\/(?:[^/]*\/)?/, '') }) > listedMax)
-      throw new ShoalError('limitExceeded', `more than ${listedMax} files: name a longer path`);
-  };
+  const keep = (entry: SnapshotEntry): void =>
+    addEntry(entries, { ...entry, path: entry.path.replace(/^\/(?:[^/]*\/)?/, '') });
   await walkSnapshot(repository, job, keep, signal);
   return entries;
+}
+
+export function addEntry(entries: SnapshotEntry[], entry: SnapshotEntry): void {
+  if (entries.push(entry) > listedMax)
+    throw new ShoalError('limitExceeded', `more than ${listedMax} files: name a longer path`);
 }

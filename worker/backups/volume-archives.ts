@@ -5,8 +5,13 @@ import { rootOfMapping } from '../../common/pure/volumes/id-mapping.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { piecesOf } from '../../proto/streams/join.ts';
 import { MoveChannel } from '../../proto/streams/move-channel.ts';
-import type { ImportVolumeJob, ExportVolumeJob, SnapshotPathJob } from '../../proto/gen/backups.ts';
-import { CopyState } from '../../proto/gen/objects.ts';
+import type {
+  ImportVolumeJob,
+  ExportVolumeJob,
+  SnapshotEntry,
+  SnapshotPathJob,
+} from '../../proto/gen/backups.ts';
+import { CopyState, type KeptData } from '../../proto/gen/objects.ts';
 import type { ExportNote } from '../../proto/http/volume-archives.ts';
 import { usedBy } from '../volumes/local-copies.ts';
 import { isHostPath } from '../volumes/users.ts';
@@ -15,7 +20,8 @@ import { requireEmpty } from './volume-restore.ts';
 import { fillWithin, requirePair, whileItFits } from './pair-filling.ts';
 import { fillShadows, type FillParts } from './shadow-fill.ts';
 import { requireCommits, saveMemory } from '../volumes/task-databases.ts';
-import { walkSnapshot } from './snapshot-files.ts';
+import { readKept } from './kept-data.ts';
+import { addEntry, listFiles, walkSnapshot } from './snapshot-files.ts';
 import { factOf, findSnapshot } from './snapshots.ts';
 
 /** Marks an engine volume that an import has created, so that it goes again if the import breaks off. */
@@ -86,6 +92,7 @@ export class VolumeArchives {
 
   /** Like `export`, for one path of a snapshot, which keeps its place within the volume. */
   async exportSnapshot(from: Repository, job: SnapshotPathJob, stream: ByteStream): Promise<void> {
+    if (job.kept) return await this.#exportKept(job.kept, job.path, stream);
     const { signal } = stream;
     let Size = 0;
     const all = { ...job, isRecursive: true };
@@ -101,6 +108,20 @@ export class VolumeArchives {
     });
   }
 
+  /** Lists a path of a snapshot, a checkpoint or replaced content. */
+  async list(
+    from: Repository,
+    job: SnapshotPathJob,
+    outer: AbortSignal,
+  ): Promise<readonly SnapshotEntry[]> {
+    if (!job.kept) return await listFiles(from, job, outer);
+    const all: SnapshotEntry[] = [];
+    await readKept(this.#parts, job.kept, outer, async (tree, signal) => {
+      for await (const one of this.#parts.archives.entries(tree, job, signal)) addEntry(all, one);
+    });
+    return all.toSorted((left, right) => (left.path < right.path ? -1 : 1));
+  }
+
   /** Removes the empty volumes that the imports of an earlier daemon have left. */
   async removeLeftovers(signal: AbortSignal): Promise<void> {
     const { copies } = this.#parts;
@@ -108,6 +129,27 @@ export class VolumeArchives {
     for (const { name } of (await copies.host.list(signal)).filter(isUnfilled))
       if (copies.activityOf(name) === undefined)
         await copies.hold(name, options, signal, () => this.#removeIfAbandoned(name, signal));
+  }
+
+  async #exportKept(kept: KeptData, path: string, stream: ByteStream): Promise<void> {
+    const { archives, copies } = this.#parts;
+    let Size = 0;
+    await readKept(this.#parts, kept, stream.signal, async (directory, signal) => {
+      for await (const one of archives.entries(directory, { path, isRecursive: true }, signal))
+        Size += one.sizeBytes;
+    });
+    const root = await copies.remappedRoot(stream.signal);
+    await sendArchive(stream, { Size }, stream.signal, async (write) => {
+      await readKept(this.#parts, kept, stream.signal, (directory, signal) =>
+        archives.pack(
+          { directory, root, path },
+          (bytes) => awaitSignal(write(bytes), signal),
+          signal,
+        ),
+      );
+      // tar's verdict does not count, because another checkpoint's hard link to a file changes its ctime.
+      return { Changed: false };
+    });
   }
 
   async #pack(directory: string, write: Write, signal: AbortSignal): Promise<boolean> {

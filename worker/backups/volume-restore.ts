@@ -12,6 +12,7 @@ import { deadlines } from '../deadlines.ts';
 import type { ShadowCopies } from './shadow-port.ts';
 import { noSnapshot } from './port.ts';
 import { replacedAtMs } from '../../common/pure/backups/replaced-content.ts';
+import { readKept } from './kept-data.ts';
 
 export interface VolumeRestoreParts {
   readonly copies: LocalCopies;
@@ -96,7 +97,7 @@ export class VolumeRestore {
         throw refused(`volume ${name} cannot keep its content as ${keepAs}: try again`);
       const foreign = await copies.foreignUser(name, signal);
       if (foreign !== undefined) throw usedBy(name, foreign);
-      if (replacedId === '') return await this.#stageCheckpoint(volume, job, signal);
+      if (replacedId === '' || job.sourceName) return await this.#stageCopy(volume, job, signal);
       if (volume === undefined || !ids.includes(replacedId))
         throw refused(
           `the replaced content ${replacedId} of volume ${name} is no longer on the node: it was pruned or already brought back, and "shoal volume inspect" lists what is kept`,
@@ -163,26 +164,29 @@ export class VolumeRestore {
     this.#stagedSince = since;
   }
 
-  async #stageCheckpoint(
+  async #stageCopy(
     existing: HostVolume | undefined,
     job: RestoreVolumeJob,
     signal: AbortSignal,
   ): Promise<void> {
     const { copies, files, shadows } = this.#parts;
-    const { sizeBytes } = job;
-    const source = { id: job.checkpointId, name: job.sourceName || job.name };
+    const source = { ...job, name: job.sourceName || job.name };
     const volume = existing ?? (await this.#create(job, signal));
     await this.#checkReplaceable(volume, job, signal);
     await files.discard(volume);
-    using _ =
-      volume.pairId === undefined
-        ? await copies.claim('the restored copy', sizeBytes, signal)
-        : undefined;
-    await files.stage(volume, { ...job, snapshotId: noSnapshot }, (target) =>
-      fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
-        shadows.copyKept(source, target, inner, copies.count(job.name, sizeBytes)),
-      ),
-    );
+    const fill = (target: string): Promise<void> =>
+      readKept(this.#parts, source, signal, async (directory, reading) => {
+        const sizeBytes =
+          job.sizeBytes || (await copies.host.measure({ ...volume, directory }, reading)).sizeBytes;
+        using _ =
+          volume.pairId === undefined
+            ? await copies.claim('the restored copy', sizeBytes, reading)
+            : undefined;
+        await fillWithin(this.#parts, { volume, sizeBytes }, reading, (inner) =>
+          shadows.copyTree(directory, target, inner, copies.count(job.name, sizeBytes)),
+        );
+      });
+    await files.stage(volume, { ...job, snapshotId: noSnapshot }, fill);
   }
 
   #stagePath(

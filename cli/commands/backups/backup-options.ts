@@ -1,3 +1,5 @@
+import { Option } from 'commander';
+
 import { s3KeysHelp } from '../../../common/pure/backups/s3-keys.ts';
 import { addBackupCheckVerbs } from './backup-check-options.ts';
 import type { OutputFlags } from '../context.ts';
@@ -31,10 +33,11 @@ export function addVolumeBackupVerbs(group: CliCommand, run: RunBody): void {
     });
   group
     .command('files')
-    .description('list the files in a snapshot; "volume export --snapshot" fetches them')
+    .description('list the files of a snapshot, a checkpoint or replaced content')
     .argument('<volume>', 'name or host path')
     .argument('[path]', 'a directory or file within the volume')
-    .option('--snapshot <id>', 'the newest by default')
+    .option('--at <id>', 'a snapshot, before-N or replaced content; the newest snapshot by default')
+    .addOption(new Option('--snapshot <id>', 'like --at').conflicts('at'))
     .option('-R, --recursive', 'also list the subdirectories')
     .listOptions()
     .action(async (name: string, path: string | undefined, flags: OutputFlags) => {

@@ -13,6 +13,7 @@ import { renderList } from '../../render/format.ts';
 import type { ExportQuery } from '../../../proto/http/volume-archives.ts';
 import { withBytes } from '../../../common/pure/text/progress-text.ts';
 import { printEveryMs } from '../live-lines.ts';
+import { checkedAt } from './kept-id.ts';
 
 interface SnapshotRef {
   readonly name: string;
@@ -110,9 +111,15 @@ export async function runVolumeSnapshots(
 /** `volume files` */
 export async function runVolumeFiles(
   context: CommandContext,
-  { json, format, ...query }: OutputFlags & Pick<ExportQuery, 'name' | 'snapshot' | 'path'>,
+  {
+    json,
+    format,
+    at,
+    ...given
+  }: OutputFlags & Pick<ExportQuery, 'name' | 'snapshot' | 'path'> & { readonly at?: string },
   signal: AbortSignal,
 ): Promise<void> {
+  const query = { ...given, snapshot: checkedAt(at) ?? given.snapshot };
   const files = await callRoute(context, 'POST /shoal/volumes/files', { query }, signal);
   if (json === true) return printJson(context, files);
   const rows = files.map(({ Type, Size, Modified, Path }) => [

@@ -74,7 +74,7 @@ async function restore(
   const volume = await followRestore(context, { name, operationId }, signal);
   context.out(`${printable(`Restored volume ${name} on ${Node} from snapshot ${id}`)}.\n`);
   nameServices(context, volume);
-  if (KeepsReplaced === true) context.err(undoHint(name));
+  if (KeepsReplaced === true) context.err(undoHint(name, volume.Copies));
 }
 
 async function undo(

@@ -34,6 +34,7 @@ import { nameWaitingVariables, withGenerateHint, withStoredVariables } from '../
 import { withProxyNote } from './proxies.ts';
 import { projectNotes, staleCheckoutNotes } from './notes.ts';
 import { type TimedContext, TimedImages, withTimer } from './timed-deploy.ts';
+import { checkedAt } from '../backups/kept-id.ts';
 
 /** One scheduled update can outdate two plans: when it starts, and when it writes its first service. */
 const attemptsMax = 3;
@@ -43,6 +44,7 @@ export interface DeployFlags extends ComposeOptions, OfferFlags {
   readonly prune?: boolean;
   readonly expires?: string;
   readonly dataFrom?: string;
+  readonly at?: string;
   readonly allow?: DeployRequest['Allow'];
   readonly pull?: boolean;
   readonly recreate?: boolean;
@@ -128,7 +130,7 @@ async function deployProject(
     Prune: flags.prune,
     ...(flags.checkpoint !== undefined && { Checkpoint: flags.checkpoint ? 'required' : 'off' }),
     ...times,
-    DataFrom: flags.dataFrom,
+    DataFrom: flags.at ? `${flags.dataFrom}@${flags.at}` : flags.dataFrom,
     Allow: flags.allow,
     Origin: disk.origin(project.directory),
     NoteDigests: digests,
@@ -312,10 +314,11 @@ async function remembered(
 /** The paths that are data in the source are data in its copy. A stack token may not read them. */
 async function sourceClasses(
   context: CommandContext,
-  { dataFrom }: DeployFlags,
+  { dataFrom, at }: DeployFlags,
   signal: AbortSignal,
 ): Promise<Stack['PathClasses'] | undefined> {
   if (dataFrom === '') throw usageError('--data-from needs the name of a stack');
+  if (checkedAt(at) && dataFrom === undefined) throw usageError('--at needs --data-from STACK');
   if (dataFrom === undefined) return undefined;
   const source = await getStack(context, dataFrom, signal).catch((error: unknown) => {
     if (!isRefusal(error, 'permissionDenied')) throw error;

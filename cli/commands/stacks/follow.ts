@@ -91,6 +91,10 @@ export async function followRelease(
   const isUndoable = Checkpoint?.State === 'kept' || Checkpoint?.State === 'incomplete';
   if (status.Failure && isUndoable && status.DataAdvice)
     context.err(`${printable(status.DataAdvice)}\n`);
+  if (status.DataReplaced)
+    context.err(
+      `${printable(`to read the replaced data, run "shoal deploy ${Stack}-old --data-from ${Stack} --at ${status.DataReplaced}"`)}\n`,
+    );
   if (status.DataUndoable)
     context.err(
       `to bring back the replaced data, run "shoal stack rollback ${printable(Stack)} --data --undo"\n`,

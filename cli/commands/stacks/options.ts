@@ -28,9 +28,10 @@ export function addStackVerbs(program: CliCommand, run: RunBody): void {
         .option('--checkpoint', "copy the stack's data first, and change nothing if that fails")
         .option('--no-checkpoint', 'take no checkpoint')
         .option('--data-from <stack>', "start a new, isolated stack on a copy of that stack's data")
+        .option('--at <id>', 'with --data-from: a snapshot, latest, before-N or replaced content')
         .repeatableOption(
           '--allow <what>',
-          'give such a copy visitors, outbound, networks or cron (repeatable)',
+          'give such a copy visitors, outbound, networks, cron, backups or alerts (repeatable)',
         )
         .option('--prune', "remove the stack's services that the project no longer has")
         .option('--pull', "look every image's tag up again")

@@ -61,8 +61,14 @@ function addArchiveVerbs(group: CliCommand, run: RunBody): void {
     .option('--node <node>', "read this node's copy; by default the home's")
     .option('--overwrite', 'replace an existing archive file')
     .option('--live', 'pause no container, and keep the copy even if the volume changes meanwhile')
-    .addOption(new Option('--snapshot <id>', 'read this backup, or latest').conflicts('node'))
-    .option('--path <path>', 'with --snapshot: only this file or directory')
+    .addOption(
+      new Option('--at <id>', 'read a snapshot, latest, before-N or replaced content').conflicts([
+        'node',
+        'snapshot',
+      ]),
+    )
+    .addOption(new Option('--snapshot <id>', 'like --at').conflicts('node'))
+    .option('--path <path>', 'with --at: only this file or directory')
     .action(async (name: string, path: string, flags: ArchiveArgs['flags']) => {
       const { runVolumeExport } = await import('./archives/export.ts');
       await run((context, signal) => runVolumeExport(context, { name, path, flags, host }, signal));

@@ -39,6 +39,8 @@ export const featureLevel = {
   openRoutes: 8,
   /** A new or changed route with a password is served over plain HTTP only with `tls: off`. */
   passwordTls: 8,
+  /** `--at` reads a checkpoint or replaced content. A new copy of a stack has no scheduled backups and no alerts. */
+  keptData: 8,
   /** The reason of a timeline entry holds its fields as JSON. */
   entryFields: 8,
   /** A recovery that gives up writes leaves an incident, which the notifiers announce. */

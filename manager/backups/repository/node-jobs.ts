@@ -2,7 +2,13 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { withStallLimit } from '../../../common/run/deadline.ts';
+import {
+  newResticRepository,
+  type BackupSnapshot,
+  type ResticRepository,
+} from '../../../proto/gen/backups.ts';
 import { type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
 import { backupRepository } from '../rules/backups.ts';
@@ -82,6 +88,20 @@ export class NodeJobs {
       throw jobError(cause);
     }
   }
+
+  /** Runs a job for which a client waits. */
+  query<Result>(
+    job: (client: NodeBackupClient, signal: AbortSignal) => Promise<Result>,
+    signal: AbortSignal,
+  ): Promise<Result> {
+    const { clock } = this.#parts;
+    const durationMs = limits.backupQueryMs;
+    const error = (): Error =>
+      new ShoalError('unavailable', `the repository did not respond within ${durationMs / 1000} s`);
+    return withStallLimit({ clock, durationMs, signal, error }, (inner) =>
+      this.run((client) => job(client, inner), inner),
+    );
+  }
 }
 
 /** Drops the codes and fields for which the API would replace the message. */
@@ -96,4 +116,13 @@ function jobError(cause: ShoalError): ShoalError {
 /** What a request to the API needs in order to run jobs. */
 export function jobPartsOf(parts: ControlParts): NodeJobParts {
   return { proposer: parts.proposer, streams: parts, clock: parts.ca.clock };
+}
+
+export function listSnapshots(
+  parts: ControlParts,
+  { node, name, measuredId }: { node: NodeRow; name: string; measuredId?: string | undefined },
+  signal: AbortSignal,
+): Promise<readonly BackupSnapshot[]> {
+  const jobs = NodeJobs.ofVolume(jobPartsOf(parts), jobNodeOf(node), name);
+  return jobs.query((client, inner) => client.snapshots(inner, measuredId), signal);
 }

@@ -20,8 +20,11 @@ import { storageService } from './own-storage.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { isDisposableVolume } from '../../volumes/rules/slots.ts';
 import { servicesWithMounts, slotUsesOf } from '../../volumes/rules/users.ts';
-import { expiringVolumes } from '../../volumes/rules/previews.ts';
+import { expiringVolumes, rememberedVolumes } from '../../volumes/rules/previews.ts';
 import { timeSlackMs } from '../../store/time/step-plan.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
+import { lacks } from '../../stacks/rules/stack-copy.ts';
 
 /** The wait before a first backup, in which a new database initializes and a user can opt out. */
 const firstBackupMs = 60_000;
@@ -31,6 +34,7 @@ export const exclusions: Readonly<Record<Exclusion, string>> = {
   optedOut: `its service has ${BackupLabel.schedule}=none`,
   disposable: 'it is disposable',
   preview: 'it is deleted with its preview',
+  copy: 'it belongs to a copy, which needs "shoal deploy --allow backups"',
   system: 'it belongs to the operating system',
   repository: 'it holds the backup repository',
   notWritten: 'no service writes to it',
@@ -42,6 +46,7 @@ type Exclusion =
   | 'optedOut'
   | 'disposable'
   | 'preview'
+  | 'copy'
   | 'system'
   | 'repository'
   | 'notWritten'
@@ -55,7 +60,7 @@ export interface Coverage extends BackupMethod {
   readonly schedule: string;
   /** True if a service's label gives the schedule. */
   readonly isOwn: boolean;
-  /** Set whether or not the repository has a default schedule. A service's own schedule overrules it. */
+  /** Set whether or not the repository has a default schedule. A service's own schedule overrules it, except for a copy. */
   readonly exclusion: Exclusion | undefined;
   /** The services that run at the home, writers first. */
   readonly services: readonly ServiceRow[];
@@ -79,18 +84,32 @@ export function backupCoverage(view: StoreView): readonly Coverage[] {
     .toSorted((left, right) => Number(left.isReadOnly) - Number(right.isReadOnly));
   const byVolume = Map.groupBy(uses, ({ name }) => name);
   const expiring = expiringVolumes(view);
+  const copies = view.rows(Table.stacks).filter(({ memory }) => lacks(memory.copy, 'backups'));
   return volumes.map((volume) => {
     const method = backupMethod(view, volume.id, sources);
-    const own = method.source?.schedule ?? '';
     const users = byVolume.get(volume.id) ?? [];
+    const isCopy = copies.some((copy) => isOfCopy(view, copy, volume, users));
+    const own = isCopy ? '' : (method.source?.schedule ?? '');
     // A backup would pause the server to which it uploads.
     const isStorage = users.some(({ service, isReadOnly }) => service === storage && !isReadOnly);
     const usual = expiring.has(volume.id) ? 'preview' : exclusionOf(view, volume, users);
-    const exclusion = isStorage ? 'repository' : usual;
+    const exclusion = isStorage ? 'repository' : isCopy ? 'copy' : usual;
     const schedule = own || (exclusion === undefined ? byDefault : '');
     const services = [...new Set(users.map(({ service }) => service))];
     return { ...method, volume, schedule, isOwn: own !== '', exclusion, services };
   });
+}
+
+/** True for data that only the copy uses. A host path or an external volume from before the copy keeps its schedule. */
+function isOfCopy(
+  view: StoreView,
+  copy: StackRow,
+  volume: VolumeRow,
+  users: readonly User[],
+): boolean {
+  if (users.some(({ service }) => stackOf(service.current.spec) !== copy.id)) return false;
+  if (users.length > 0 && volume.createdAtMs >= copy.createdAtMs) return true;
+  return rememberedVolumes(view, copy).includes(volume.id);
 }
 
 function exclusionOf(

@@ -39,16 +39,23 @@ export interface RestoreParts extends NodeJobParts {
  */
 export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): OperationRunner {
   return async (run, signal) => {
-    const { id: operationId, toNodeId: nodeId, snapshot, state, replacedId } = run.operation;
+    const {
+      id: operationId,
+      toNodeId: nodeId,
+      snapshot,
+      state,
+      replacedId,
+      source,
+    } = run.operation;
     // An import has staged its files before the operation began.
     const isImport = run.operation.importSource !== '';
     const { view } = parts.proposer;
     const node = { nodeId, nodeName: nodeNameOf(view, nodeId) };
     const targets = run.volumes.map((row) => ({
       jobs:
-        isImport || replacedId !== '' || run.operation.source
+        isImport || replacedId !== '' || source?.id
           ? new NodeJobs(parts, node)
-          : NodeJobs.ofVolume(parts, node, row.id),
+          : NodeJobs.ofVolume(parts, node, source?.name ?? row.id),
       job: restoreJob(view, row, row.operation ?? run.operation),
     }));
     const step = async (
@@ -60,7 +67,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
         const options = isCommitted ? untilRemoved : repeatable;
         await jobs.run((client) => client.restore(verb, job, signal), signal, options);
       } catch (error) {
-        if (!isShoalError(error, 'corrupt') || snapshot === '') throw error;
+        if (!isShoalError(error, 'corrupt') || snapshot === '' || source) throw error;
         const advice = await adviceAfterDamage({ jobs, job }, nodeRefOf(view, nodeId), signal);
         throw new ShoalError('corrupt', `${error.message}. Nothing was changed. ${advice}`);
       }
@@ -89,7 +96,7 @@ export function restoreJob(
 ): RestoreVolumeJob {
   const labels = new Map(volumeLabels(view, row.id, operation.stack));
   const { preview, history } = view.row(Table.stacks, operation.stack)?.releases ?? {};
-  const copied = history?.at(-1)?.checkpoint?.volumes;
+  const copied = operation.source?.id ? history?.at(-1)?.checkpoint?.volumes : undefined;
   if (operation.source && preview) labels.set(previewLabel, preview.id);
   return newRestoreVolumeJob({
     name: row.id,

@@ -6,9 +6,8 @@ import type {
 } from '../../../proto/ports/volume-backup-api.ts';
 import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { limits } from '../../../common/pure/limits.ts';
-import { withStallLimit } from '../../../common/run/deadline.ts';
-import type { BackupSnapshot, SnapshotPathJob } from '../../../proto/gen/backups.ts';
+import { isLocalId } from '../../../common/pure/backups/kept-id.ts';
+import { newSnapshotPathJob, type SnapshotPathJob } from '../../../proto/gen/backups.ts';
 import { newBackupRepository, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
 import type {
   BackupRepositoryInfo,
@@ -20,12 +19,10 @@ import type {
   VolumeSnapshot,
   SnapshotFile,
 } from '../../../proto/http/volume-backups.ts';
-import { isReporting } from '../../store/node-status.ts';
 import { isSnapshotDamaged } from '../rules/backup-checks.ts';
 import { restoredBackup } from '../rules/backup-coverage.ts';
 import { backupRepository, retentionInForce, storedBackups } from '../rules/backups.ts';
 import { backupMethod, isExtraDump } from '../rules/backup-method.ts';
-import { homeNode } from '../../volumes/rules/copies.ts';
 import { whyReadOnly } from '../rules/location-owner.ts';
 import { cleanPath, describeVolume } from '../../volumes/rules/policy.ts';
 import { formatRetention } from '../rules/retention.ts';
@@ -33,11 +30,10 @@ import { volumeRow } from '../../volumes/rules/users.ts';
 import { isStateBehind } from '../cluster/rules/stored-state.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
-import type { NodeRow } from '../../store/rows.ts';
 import { backupRepositoryId } from '../../store/tables/backup-repositories.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { LocationGuard } from '../repository/location-guard.ts';
-import type { NodeBackupClient } from '../repository/node-client.ts';
+import { findKept, keptNode, repositoryReader } from './kept-data.ts';
 import { jobNodeOf, NodeJobs, requireStorage, type NodeJobParts } from '../repository/node-jobs.ts';
 import { clusterRepository } from '../repository/repositories.ts';
 import { unsavedDataWarning } from '../rules/unsaved-data.ts';
@@ -60,7 +56,7 @@ import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
 import { isSnapshotOf } from '../../store/tables/volumes.ts';
 import { missingBackupNote } from '../rules/lost-backup.ts';
 import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
-import { jobPartsOf } from '../repository/node-jobs.ts';
+import { jobPartsOf, listSnapshots } from '../repository/node-jobs.ts';
 
 const passwordBytes = 24;
 
@@ -82,7 +78,8 @@ export class BackupControl implements VolumeBackupApi {
     this.#restores = new RestoreStarter({
       ...parts,
       ownNodeId: () => this.#ownNodeId,
-      list: (...query) => this.#list(...query),
+      list: (node, name, signal, measuredId) =>
+        listSnapshots(parts, { node, name, measuredId }, signal),
     });
   }
 
@@ -194,7 +191,8 @@ export class BackupControl implements VolumeBackupApi {
         'permissionDenied',
         'a stack token sees only the snapshots of volumes that its stacks already have',
       );
-    const listed = await this.#list(this.#readerOf(name), name, signal);
+    const node = repositoryReader(this.#parts, name);
+    const listed = await listSnapshots(this.#parts, { node, name }, signal);
     // An earlier volume of this name may have been another stack's.
     const row = volumeRow(this.#view, name);
     const all = listed.filter(
@@ -231,7 +229,7 @@ export class BackupControl implements VolumeBackupApi {
     return await jobs.run((one) => one.export({ kind: 'exportSnapshot', value }, reading), signal);
   }
 
-  /** Finds a snapshot, and the node that reads it. */
+  /** Finds a snapshot, a checkpoint or replaced content, and the node that reads it. */
   async #open(
     { name: given, ref, path = '', isRecursive = false }: SnapshotPath,
     content: 'files' | 'command',
@@ -242,14 +240,20 @@ export class BackupControl implements VolumeBackupApi {
       throw new ShoalError('invalidArgument', `${JSON.stringify(path)} is no path within a volume`);
     await this.#parts.proposer.barrier(signal);
     const name = cleanPath(given);
-    const node = this.#readerOf(name);
-    const snapshots = await this.#list(node, name, signal);
+    const wanted = newSnapshotPathJob({ path: steps.join('/'), isRecursive });
+    if (content === 'files' && isLocalId(ref)) {
+      const kept = await findKept(this.#parts, { name, id: ref }, signal);
+      const holder = jobNodeOf(keptNode(this.#view, kept));
+      return { jobs: new NodeJobs(this.#jobParts, holder), value: { ...wanted, kept } };
+    }
+    const node = repositoryReader(this.#parts, name);
+    const snapshots = await listSnapshots(this.#parts, { node, name }, signal);
     const loadSteps = (): string => '"shoal volume dump" prints it';
     const note = missingBackupNote(this.#view, volumeRow(this.#view, name), node.id);
     const snapshot = findSnapshot(snapshots, { name, ref, content, note, loadSteps });
     refuseDamagedNewest(this.#view, { name, ref }, snapshot, snapshots);
     const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
-    return { jobs, value: { snapshot: snapshot.id, path: steps.join('/'), isRecursive } };
+    return { jobs, value: { ...wanted, snapshot: snapshot.id } };
   }
 
   get #view(): StoreView {
@@ -258,23 +262,6 @@ export class BackupControl implements VolumeBackupApi {
 
   get #ownNodeId(): string {
     return this.#parts.nodeId ?? this.#parts.leaderNodeId();
-  }
-
-  /** The node that reads a volume's repository: its home, or else this manager, which has the master password anyway. */
-  #readerOf(name: string): NodeRow {
-    const volume = volumeRow(this.#view, name);
-    const home = volume && homeNode(this.#view, volume);
-    return isReporting(home) ? home : findNode(this.#view, this.#ownNodeId);
-  }
-
-  #list(
-    node: NodeRow,
-    name: string,
-    signal: AbortSignal,
-    measuredId?: string,
-  ): Promise<readonly BackupSnapshot[]> {
-    const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
-    return this.#query(jobs, (client, inner) => client.snapshots(inner, measuredId), signal);
   }
 
   /** Opens or creates the cluster's own repository. It shows whether the master password is that of the location. */
@@ -286,7 +273,7 @@ export class BackupControl implements VolumeBackupApi {
     const node = jobNodeOf(findNode(this.#view, this.#ownNodeId));
     const jobs = new NodeJobs(this.#jobParts, node, clusterRepository(spec));
     try {
-      return await this.#query(jobs, (client, inner) => client.check({ create }, inner), signal);
+      return await jobs.query((client, inner) => client.check({ create }, inner), signal);
     } catch (error) {
       if (!isShoalError(error, 'permissionDenied')) throw error;
       const cause = isGenerated ? 'the location already holds backups' : error.message;
@@ -295,21 +282,6 @@ export class BackupControl implements VolumeBackupApi {
         `${cause}: give the master password of those backups with --password-file, or choose another location`,
       );
     }
-  }
-
-  /** Runs a job for which a client waits. */
-  #query<Result>(
-    jobs: NodeJobs,
-    job: (client: NodeBackupClient, signal: AbortSignal) => Promise<Result>,
-    signal: AbortSignal,
-  ): Promise<Result> {
-    const { clock } = this.#jobParts;
-    const durationMs = limits.backupQueryMs;
-    const error = (): Error =>
-      new ShoalError('unavailable', `the repository did not respond within ${durationMs / 1000} s`);
-    return withStallLimit({ clock, durationMs, signal, error }, (inner) =>
-      jobs.run((client) => job(client, inner), inner),
-    );
   }
 }
 

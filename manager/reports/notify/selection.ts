@@ -2,11 +2,17 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { hostsOf } from '../../../common/pure/routes/service-routes.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
-import { IncidentKind, Table, type NotifierSpec } from '../../../proto/gen/objects.ts';
+import {
+  IncidentKind,
+  Table,
+  type NotifierSpec,
+  type StackCopy,
+} from '../../../proto/gen/objects.ts';
 import type { NotifierEvent } from '../../../proto/http/notifiers.ts';
 import type { Problem, ProblemSubject } from '../../../proto/http/problems.ts';
 import { stacksOfVolume } from '../../stacks/plan/rules/owners.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
+import { copyOf, lacks } from '../../stacks/rules/stack-copy.ts';
 import { incidentKeys } from '../../store/tables/incidents.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -27,20 +33,20 @@ export function selectProblems(
   problems: readonly Problem[],
 ): readonly Problem[] {
   const open = new Set(openProblems(state.problems).map(({ id }) => id));
-  const covers = ({ Subject }: Problem): boolean =>
-    spec.stacks.length === 0 || stacksOf(view, Subject).some((stack) => hasStack(spec, stack));
+  const covers = ({ Subject }: Problem): boolean => isSelected(view, spec, stacksOf(view, Subject));
   return problems.filter((one) => open.has(one.ID) || (wants(spec, 'problems') && covers(one)));
 }
 
 export function selectNews(view: StoreView, spec: NotifierSpec, news: News): News {
   const isUpdate = ({ Stack }: { readonly Stack: string }): boolean =>
-    wants(spec, 'updates') && hasStack(spec, Stack);
+    wants(spec, 'updates') && isSelected(view, spec, [Stack]);
   const covers = ({ Volume }: { readonly Volume: string }): boolean =>
-    ['', ...stacksOfVolume(view, Volume)].some((stack) => hasStack(spec, stack));
+    isSelected(view, spec, stacksOfVolume(view, Volume));
   return {
     verdicts: news.verdicts.filter(
       ({ Stack, Succeeded }) =>
-        wants(spec, Succeeded ? 'successful-releases' : 'failed-releases') && hasStack(spec, Stack),
+        wants(spec, Succeeded ? 'successful-releases' : 'failed-releases') &&
+        isSelected(view, spec, [Stack]),
     ),
     losses: news.losses.filter(
       (one) =>
@@ -50,6 +56,14 @@ export function selectNews(view: StoreView, spec: NotifierSpec, news: News): New
     images: news.images.filter(isUpdate),
     tags: news.tags.filter(isUpdate),
   };
+}
+
+/** A notifier of a copy's source is not told about the copy. */
+function isSelected(view: StoreView, spec: NotifierSpec, stacks: readonly string[]): boolean {
+  const isMuted = (copy: StackCopy | undefined): boolean =>
+    lacks(copy, 'alerts') && copy?.sources.some((source) => hasStack(spec, source)) === true;
+  if (stacks.length === 0) return spec.stacks.length === 0;
+  return stacks.some((stack) => hasStack(spec, stack) && !isMuted(copyOf(view, stack)));
 }
 
 function hasStack({ stacks }: NotifierSpec, stack: string): boolean {

@@ -65,7 +65,8 @@ function databaseAt(view: StoreView, { volume }: Coverage): string {
 /** True for a volume with data that its user would miss. */
 export function needsBackup(view: StoreView, { volume, exclusion, services }: Coverage): boolean {
   const { id, home } = volume;
-  if (exclusion && ['system', 'disposable', 'repository', 'lost'].includes(exclusion)) return false;
+  if (exclusion && ['system', 'disposable', 'repository', 'lost', 'copy'].includes(exclusion))
+    return false;
   if (home.vanishedAtMs > 0 || (isHostPath(id) && services.length === 0)) return false;
   return home.hadData || holdsData(copyOn(homeNode(view, volume), id));
 }

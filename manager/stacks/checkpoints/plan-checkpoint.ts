@@ -35,8 +35,9 @@ const briefAbsenceMs = 300_000;
 
 /** A release that runs a job or takes a one-way step is refused without its checkpoint, so the plan must have its version questions. */
 export function planCheckpoint(view: StoreView, planned: Planned, project: Project): Planned {
-  const { plan, services } = planned;
+  const { plan, services, copy } = planned;
   const mode = project.checkpoint;
+  if (copy?.kept[0] && copy.kept.length === copy.unfilled.size) return planned;
   if (plan.Copy?.Volumes.length)
     return {
       ...planned,

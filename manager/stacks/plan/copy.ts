@@ -1,14 +1,23 @@
 // Plans `--data-from` and `--allow`. `withIsolation` then admits each service, and `fillCopy` brings the data.
 import { volumeNameAt } from '../../../common/pure/volumes/image-volumes.ts';
 import { withoutProxyMarks } from '../../../common/pure/stacks/proxy-marks.ts';
-import { newStack, newStackMemory, Table, type StackCopy } from '../../../proto/gen/objects.ts';
+import {
+  newKeptData,
+  newStack,
+  newStackCopy,
+  newStackMemory,
+  Table,
+  type KeptData,
+  type StackCopy,
+} from '../../../proto/gen/objects.ts';
 import { allowances } from '../../../proto/http/stacks.ts';
 import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
 import { checkpointScope } from '../checkpoints/rules/scope.ts';
 import { isStored } from '../data/rules/data-record.ts';
 import { servicesOfStack, shortName, stackOf } from '../rules/stack.ts';
-import { copyOf } from '../rules/stack-copy.ts';
+import { copyOf, lacks } from '../rules/stack-copy.ts';
+import { copyRequest, type CopySource } from './copy-sources.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { createOp, homeOf, putOp } from '../../store/ops.ts';
 import { setHome } from '../../volumes/rules/changes.ts';
@@ -22,15 +31,16 @@ import { saveCommand } from '../../backups/rules/unsaved-data.ts';
 import { restrictsAccess, routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { portsOf } from '../../specs/ports/port-addresses.ts';
 import type { ServiceRow } from '../../store/rows.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 
 /** Sets `draft.copy` to the stack's next record, and lets the plan's view have the data already. */
-export function planCopy(draft: PlanDraft, project: Project): void {
+export function planCopy(draft: PlanDraft, project: Project, kept?: readonly CopySource[]): void {
   const { view, stack: id } = draft;
-  const { dataFrom = '', allow = [] } = project;
+  const { allow = [] } = project;
   const old = copyOf(view, id);
-  const from = dataFrom || (old?.sources[0] ?? '');
+  const { from, at } = copyRequest(view, id, project);
   if (project.oneOff !== undefined || (from === '' && allow.length === 0)) return;
-  const refusal = whyRefused(draft, project, from);
+  const refusal = whyRefused(draft, project, from, at);
   if (refusal !== undefined) return void draft.errors.push({ Message: refusal });
   const isFilled = old?.unfilled.size === 0;
   const sources = isFilled ? old.sources : [from, ...(copyOf(view, from)?.sources ?? [])];
@@ -40,15 +50,16 @@ export function planCopy(draft: PlanDraft, project: Project): void {
     const text = `Everyone can reach the data of ${from} in ${id}, and this release closes its unguarded routes and its ports. To keep them open, pass --allow visitors.`;
     draft.ask('close-copy', text);
   }
-  const copy: StackCopy = { sources, allowed, isClosed, unfilled: new Map() };
+  const isQuiet = isFilled ? old.isQuiet : hasFeature(view, 'keptData');
+  const copy = newStackCopy({ sources, allowed, isClosed, isQuiet, at });
   const barred = Object.entries(allowances).filter(([key]) =>
-    key === 'visitors' ? isClosed : !allowed.includes(key),
+    key === 'visitors' ? isClosed : lacks(copy, key),
   );
   const limits = barred.map(([key, what]) => `; no ${what} until --allow ${key}`).join('');
   const holds = isFilled ? 'keeps its earlier' : 'gets a';
   const Message = `${id} ${holds} copy of the REAL data of ${from}, with the passwords in it${limits}`;
   draft.warnings.push({ Message });
-  draft.copy = isFilled ? copy : { ...copy, unfilled: planVolumes(draft, project, from) };
+  draft.copy = isFilled ? copy : { ...copy, ...planVolumes(draft, project, from, kept) };
   const row = view.row(Table.stacks, id);
   const memory = newStackMemory({ ...row?.memory, copy });
   draft.assume(
@@ -74,15 +85,16 @@ function whyRefused(
   { view, stack }: PlanDraft,
   project: Project,
   from: string,
+  at: string,
 ): string | undefined {
   const unknown = project.allow?.find((one) => !Object.hasOwn(allowances, one));
   if (unknown !== undefined)
-    return `--allow takes visitors, outbound, networks or cron, not "${unknown}"`;
+    return `--allow takes ${Object.keys(allowances).join(', ')}, not "${unknown}"`;
   if (from === '') return `--allow is for a stack of --data-from, and ${stack} is none`;
   if (from === stack) return `give the copy its own name: "shoal deploy NAME --data-from ${from}"`;
   const old = copyOf(view, stack);
   // A pipeline repeats the command of a preview with each commit.
-  const isRepeated = project.lifetimeMs !== undefined && from === old?.sources[0];
+  const isRepeated = project.lifetimeMs !== undefined && from === old?.sources[0] && at === old.at;
   if (old?.unfilled.size === 0)
     return project.dataFrom && !isRepeated
       ? `${stack} already has data: leave out --data-from, or first run "shoal stack rm --volumes ${stack}"`
@@ -91,22 +103,37 @@ function whyRefused(
     return 'only a newer version of Shoal keeps a copy closed to visitors: upgrade all managers, or pass --allow visitors';
   if (servicesOfStack(view, stack).length > 0)
     return `the stack ${stack} exists, and --data-from starts only a new one: choose another name`;
-  return servicesOfStack(view, from).length > 0
+  return at !== '' || servicesOfStack(view, from).length > 0
     ? undefined
     : `--data-from: ${from} is not deployed`;
 }
 
 /** Returns the source of each volume to fill. A new volume's home is that of its source. */
-function planVolumes(draft: PlanDraft, project: Project, from: string): Map<string, string> {
+function planVolumes(
+  draft: PlanDraft,
+  project: Project,
+  from: string,
+  found: readonly CopySource[] | undefined,
+): Pick<StackCopy, 'unfilled' | 'kept'> {
   const { view } = draft;
   const { volumes, omitted, obstacle } = checkpointScope(view, from);
   const refuse = (why: string): number => draft.errors.push({ Message: `--data-from: ${why}` });
   const pairs = new Map<string, string>();
-  const left = omitted.map(({ name }) => name);
-  for (const { name, nodeId } of obstacle ? [] : volumes) {
+  const kept: KeptData[] = [];
+  const sources: readonly CopySource[] = found ?? (obstacle ? [] : volumes.map(newKeptData));
+  const lacking = found
+    ? volumes.filter(({ name }) => !found.some((one) => one.name === name))
+    : [];
+  const left = [...omitted, ...lacking].map(({ name }) => name);
+  for (const { text, isDump, ...source } of sources) {
+    const { name, nodeId, snapshot } = source;
     const own = counterpart(draft, project, from, name);
     if (own === undefined || pairs.has(own)) left.push(name);
     else if (hasData(draft, own)) refuse(`volume ${own} exists: remove it, or choose another name`);
+    else if (isDump)
+      refuse(
+        `the snapshot of ${name} is a dump, which a copy cannot start from: choose one with files, or save the dump with "shoal volume dump ${shellQuote(name)} ${snapshot.slice(0, 8)}"`,
+      );
     else {
       const node = findNode(view, nodeId);
       pairs.set(own, name);
@@ -114,14 +141,18 @@ function planVolumes(draft: PlanDraft, project: Project, from: string): Map<stri
       const save = saveCommand(view, name)
         ? '. If its server cannot save first, the copy lacks the writes since its last save'
         : '';
-      const Message = `${name} is copied to ${own} on ${nodeName(node)}, with a short pause${save}`;
+      const how = text
+        ? `from ${text}`
+        : `${found ? 'as it is now, ' : ''}with a short pause${save}`;
+      const Message = `${name} is copied to ${own} on ${nodeName(node)}, ${how}`;
       draft.warnings.push({ Message });
+      if (text) kept.push(source);
     }
   }
   if (left.length > 0) draft.warnings.push({ Message: `not copied: ${left.join(', ')}` });
   if (pairs.size + draft.errors.length === 0)
     refuse(obstacle || `${from} has no data of its own that this project mounts`);
-  return pairs;
+  return { unfilled: pairs, kept };
 }
 
 /** What a failed attempt has copied does not count, because no task has run on it. */

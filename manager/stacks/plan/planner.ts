@@ -40,6 +40,7 @@ import { oversizedVolumes } from '../../standby/api/standby-fit.ts';
 import { convertedSizes } from './standbys.ts';
 import { planCheckpoint, withRerunWarning } from '../checkpoints/plan-checkpoint.ts';
 import { planCopy, withoutExternal } from './copy.ts';
+import { findCopySources } from './copy-sources.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { onStack, rulingOn } from '../../operations/ruling.ts';
 import type { OperationKind } from '../../operations/table.ts';
@@ -104,6 +105,7 @@ export class Planner {
     if (refused !== undefined) return refused;
     const own = scope ? withOwnPreferences({ view, scope, stack }, given) : given;
     const project = withoutExternal(view, stack, own);
+    const sources = await findCopySources(this.#parts, caller.context, stack, project);
     const lookups = new PlanLookups(staging, stack, project.lookups);
     const images = await chooseImages(view, clusterLookup(nodes, lookups, caller), {
       stack,
@@ -111,7 +113,7 @@ export class Planner {
       project: withPulls(view, project),
     });
     const goalOf = (context: PlanContext): Goal => {
-      planCopy(context.draft, project);
+      planCopy(context.draft, project, sources);
       planPreferredHomes(context.draft, project);
       const goal = goalOfProject(context, project, images);
       return project.oneOff ? goalOfOneOff(context, goal, project.oneOff) : goal;

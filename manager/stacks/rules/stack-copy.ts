@@ -15,5 +15,11 @@ export function isClosedCopy(view: StoreView, stack: string): boolean {
 }
 
 export function isBarred(view: StoreView, spec: ServiceSpec, what: Allowance): boolean {
-  return copyOf(view, spec.labels.get(stackNamespaceLabel) ?? '')?.allowed.includes(what) === false;
+  return lacks(copyOf(view, spec.labels.get(stackNamespaceLabel) ?? ''), what);
+}
+
+/** True for a copy without that allowance. */
+export function lacks(copy: StackCopy | undefined, what: string): boolean {
+  if (copy === undefined || copy.allowed.includes(what)) return false;
+  return copy.isQuiet || (what !== 'backups' && what !== 'alerts');
 }

@@ -66,7 +66,11 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       versionProperty: 'specVersion',
       empty: newStackMemory,
       levelOf: ({ copy, names }: StackMemory) =>
-        levelNeeded({ declaredNames: names.length > 0, privatePorts: copy?.isClosed === true }),
+        levelNeeded({
+          declaredNames: names.length > 0,
+          privatePorts: copy?.isClosed === true,
+          keptData: Boolean(copy?.at || copy?.kept.length || copy?.isQuiet),
+        }),
     },
     {
       facet: Facet.lifecycle,

@@ -27,7 +27,7 @@ export function volumeArchiveRoutes({ control }: ApiParts): readonly Route[] {
     const ref = query.get('snapshot');
     const path = query.get('path') ?? '';
     if (ref === null && path !== '')
-      throw new ShoalError('invalidArgument', 'a path needs a snapshot: add --snapshot latest');
+      throw new ShoalError('invalidArgument', 'a path needs a snapshot: add --at latest');
     const current = { name, node: query.get('node') ?? '', pause: flagOf(query, 'pause') };
     const frames = await (ref === null
       ? api.volumeArchives.exportVolume(context, current, request.signal)

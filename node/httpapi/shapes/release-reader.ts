@@ -89,7 +89,7 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     },
     lifetimeMs: readMs(body, 'ExpiresSeconds', previewSecondsMax),
     lookups: body.text('Lookups'),
-    dataFrom: body.text('DataFrom'),
+    ...readDataFrom(body.text('DataFrom')),
     allow: body.texts('Allow'),
     oneOff: readOneOff(body.child('OneOff'), names.size),
     origin: readOrigin(body.child('Origin')),
@@ -295,4 +295,10 @@ function readGroup(fields: JsonFields | undefined): ReleaseGroup | undefined {
       `Group.Links may have at most ${linksLengthMax} characters`,
     );
   return { Links, Constraints: fields.texts('Constraints'), Volumes: fields.texts('Volumes') };
+}
+
+/** The id is no field of its own, because a manager that ignored it would copy the current data. */
+function readDataFrom(text: string): Pick<Project, 'dataFrom' | 'dataAt'> {
+  const [, dataFrom = text, at = ''] = /^(.+)@(.+)$/.exec(text) ?? [];
+  return { dataFrom, dataAt: at.toLowerCase() };
 }

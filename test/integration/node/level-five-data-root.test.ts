@@ -3,7 +3,7 @@
 // It holds the one manager of a cluster, with a snapshot and a log after it. Each of the two has a stack of `test/testdata/compose/upgrade/notes`
 // with a checkpoint, a stored variable that waits for a deploy, and a staging copy. The archive leaves out caches and the layers of images.
 // It holds each checkpoint's files in place of the link to them, which led into the engine's directory.
-import { mkdtempDisposable, readFile } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -31,8 +31,10 @@ test("the checkpoints' files can be copied back", async ({ signal }) => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'shoal-level-five-'));
   await unpackGoldenRoot('v5-manager', folder.path);
   const shadows = new KeptShadows(join(folder.path, 'worker', 'backup'));
-  for (const copy of await shadows.kept())
-    await shadows.copyKept(copy, join(folder.path, copy.name), signal);
+  for (const copy of await shadows.kept()) {
+    await mkdir(join(folder.path, copy.name));
+    await shadows.copyTree(await shadows.keptTree(copy), join(folder.path, copy.name), signal);
+  }
   for (const volume of ['snapshot_data', 'log_data'])
     expect(await readFile(join(folder.path, volume, '_data/words'), 'utf8')).toBe('one\n');
 });

@@ -16,7 +16,11 @@ import { newestLevel } from '../../../manager/store/levels.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { PendingView } from '../../../manager/store/pending-view.ts';
 import { isPlaced, isTerminal } from '../../../manager/store/task-state.ts';
-import { encodeBackupResult, newBackupResult } from '../../../proto/gen/backups.ts';
+import {
+  decodeBackupJob,
+  encodeBackupResult,
+  newBackupResult,
+} from '../../../proto/gen/backups.ts';
 import { readProject } from '../../../node/httpapi/shapes/release-reader.ts';
 import {
   CheckpointState,
@@ -110,6 +114,8 @@ export class ReleasesRig extends DeciderRig {
   checkpointOutcome = { state: CheckpointState.checkpointKept };
   /** Each node's estimate of a checkpoint. Undefined for a node that gives none. */
   checkpointObstacle = '';
+  /** Returns the fields of a backup job's result. */
+  jobResult;
   /** Answers the calls to nodes, other than surveys. */
   answerCall;
   /** Says whether the containers of a pinned image crash, whatever its tag. */
@@ -165,7 +171,7 @@ export class ReleasesRig extends DeciderRig {
             this.answerCall?.(method, request, id) ?? this.#survey(id, request),
         }),
       },
-      streams: { openStream: async () => this.#estimate() },
+      streams: { openStream: async (target) => this.#answerJob(target) },
       newSetId: this.proposer.newSetId,
       newServiceId: () => this.#newId(),
       wallMs: () => this.fixture.wallMs,
@@ -333,10 +339,11 @@ export class ReleasesRig extends DeciderRig {
     return isSettled(assignment, found);
   }
 
-  #estimate() {
+  #answerJob({ request }) {
     const obstacle = this.checkpointObstacle;
     if (obstacle === undefined) throw new ShoalError('notImplemented', 'unknown job');
-    const answers = [encodeBackupResult(newBackupResult({ obstacle }))];
+    const result = { obstacle, ...this.jobResult?.(decodeBackupJob(request)) };
+    const answers = [encodeBackupResult(newBackupResult(result))];
     return { read: async () => answers.shift(), [Symbol.dispose]: () => undefined };
   }
 

@@ -176,12 +176,10 @@ export function simShadows(
         isLost: !writes,
       })),
     freedBy: async () => ({ bytes: 0, inodes: 0 }),
-    copyKept: async (copy, target) => {
+    keptTree: async (copy) => copies.checkpoints.get(keyOf(copy))?.writes && keyOf(copy),
+    copyTree: async (tree, target) => {
       await delay();
-      const writes = copies.checkpoints.get(keyOf(copy))?.writes;
-      if (!writes)
-        throw new ShoalError('notFound', `the checkpoint of volume ${copy.name} is gone`);
-      files.filled.set(target, writes);
+      files.filled.set(target, copies.checkpoints.get(tree)?.writes ?? []);
     },
     removeKept: async (copy) => {
       await delay();

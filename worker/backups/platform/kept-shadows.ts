@@ -41,21 +41,18 @@ export class KeptShadows {
     );
   }
 
-  async copyKept(
-    copy: KeptName,
-    target: string,
-    signal: AbortSignal,
-    wrote?: Wrote,
-  ): Promise<void> {
+  async keptTree(copy: KeptName): Promise<string | undefined> {
     const entry = this.#entryOf(copy);
-    const what = `the checkpoint of volume ${copy.name}`;
-    const args = ['-a', '--reflink=auto', `${entry}/tree/.`, target];
-    const isWhole = (): Promise<boolean> => exists(join(entry, marker));
+    const tree = join(entry, 'tree');
+    const [top] = (await explained(`read ${tree}`, unless(['ENOENT'], readdir(tree)))) ?? [];
+    return top && (await exists(join(entry, marker))) ? join(tree, top) : undefined;
+  }
+
+  async copyTree(tree: string, target: string, signal: AbortSignal, wrote?: Wrote): Promise<void> {
+    const args = ['-a', '--reflink=auto', tree, `${target}/`];
     using watches = new DisposableStack();
     const started = (pid?: number): unknown => watches.use(watchWrites(pid, wrote));
-    if (await isWhole())
-      await runProgram('cp', args, { signal, started }).catch(failedProgram(`copy ${what}`));
-    if (!(await isWhole())) throw new ShoalError('notFound', `${what} is gone`);
+    await runProgram('cp', args, { signal, started }).catch(failedProgram(`copy ${tree}`));
   }
 
   async removeKept(copy: KeptName): Promise<void> {

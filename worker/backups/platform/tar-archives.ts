@@ -18,6 +18,7 @@ import {
 } from '../../volumes/platform/confined-process.ts';
 import { requireVisible } from '../../volumes/platform/engine-volume-host.ts';
 import { withOwners, type IdMap } from './tar-owners.ts';
+import { treeEntries } from './tree-entries.ts';
 
 const script = 'exec tar "$@"';
 /** tar accepts an archive that is cut between two entries. With these options it reads all input, and prints where it found zeros. */
@@ -49,13 +50,16 @@ export class TarArchives implements Archives {
     return second === null && first.isDirectory() ? first.name : '';
   }
 
+  readonly entries: Archives['entries'] = treeEntries;
+
   async pack(
-    { directory, root }: Parameters<Archives['pack']>[0],
+    { directory, root, path }: Parameters<Archives['pack']>[0],
     write: (bytes: Uint8Array) => Promise<void>,
     signal: AbortSignal,
   ): Promise<boolean> {
     const quiet = '--warning=none';
-    const args = ['-c', ...tarPipe, ...tarAttributes, '--format=posix', '--sparse', quiet, '.'];
+    const top = ['--no-unquote', path ? `./${path}` : '.'];
+    const args = ['-c', ...tarPipe, ...tarAttributes, '--format=posix', '--sparse', quiet, ...top];
     const map = root && (await idMaps(root)).toContainer;
     await using tar = new ConfinedProcess({ directory, access: 'ro', script, args, env }, signal);
     const archive = readBatches(tar.pipe(1));

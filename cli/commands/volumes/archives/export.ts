@@ -13,6 +13,7 @@ import type { ArchiveArgs } from './import.ts';
 import { TransferProgress } from './progress.ts';
 import { shortSnapshot } from '../../backups/render/volume-backups.ts';
 import { unsavedAdvice } from '../../../../common/pure/volumes/data-advice.ts';
+import { checkedAt } from '../../backups/kept-id.ts';
 
 /** `volume export` */
 export async function runVolumeExport(
@@ -36,11 +37,11 @@ export async function runVolumeExport(
 /** Yields the archive, and throws at its end unless the node says that it counts. */
 async function* download(
   context: CommandContext,
-  { name, flags: { node, live, snapshot, path } }: ArchiveArgs,
+  { name, flags: { node, live, at, snapshot, path } }: ArchiveArgs,
   progress: TransferProgress,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const query = { name, node, snapshot, path, pause: live !== true };
+  const query = { name, node, snapshot: checkedAt(at) ?? snapshot, path, pause: live !== true };
   const request = routeRequest('POST /shoal/volumes/export', { query });
   const response = await context.api
     .stream({ ...request, isSlow: true }, signal)

@@ -15,7 +15,7 @@ export interface ArchiveArgs {
   readonly name: string;
   readonly path: string;
   readonly flags: Partial<
-    Record<'node' | 'snapshot' | 'path', string> & Record<'overwrite' | 'live', boolean>
+    Record<'node' | 'at' | 'snapshot' | 'path', string> & Record<'overwrite' | 'live', boolean>
   >;
   readonly host: ArchiveHost;
 }
@@ -79,11 +79,7 @@ export async function importVolume(
     { name, operationId: OperationID },
     signal,
   );
-  if (
-    query.overwrite === true &&
-    Copies.some(({ State, Replaced }) => State === 'home' && Replaced)
-  )
-    context.err(undoHint(name));
+  if (query.overwrite === true) context.err(undoHint(name, Copies));
   for (const warning of Warnings) context.err(`WARNING: ${printable(warning)}\n`);
   return `${printable(`Imported ${humanBytes(progress.bytes)} into volume ${name} on ${Node}`)}.\n`;
 }

@@ -180,9 +180,11 @@ export function replacedSize(contents: readonly ReplacedContentInfo[]): string {
   return bytes === undefined ? 'size unknown' : humanBytes(bytes);
 }
 
-/** The line after a restore or an import that has replaced data. */
-export function undoHint(name: string): string {
-  return `The replaced content stays until "shoal volume prune". "shoal volume restore ${shellQuote(printable(name))} --undo" brings it back.\n`;
+/** The lines after a restore or an import that has replaced data. */
+export function undoHint(name: string, copies: readonly VolumeCopyInfo[]): string {
+  const id = copies.find(({ State }) => State === 'home')?.Replaced?.at(-1)?.ID;
+  if (id === undefined) return '';
+  return `The replaced content stays until "shoal volume prune". "shoal volume restore ${shellQuote(printable(name))} --undo" brings it back.\nTo read it, run "shoal volume export ${shellQuote(printable(name))} --at ${printable(id)} replaced".\n`;
 }
 
 function copyNote({ Unreachable, Container, Activity, Kept }: VolumeCopyInfo): string {

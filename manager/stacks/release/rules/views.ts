@@ -134,6 +134,7 @@ function releaseSummary(view: StoreView, stack: StackRow, release: Release): htt
     RollbackTo: release.rollbackTo || undefined,
     DataBefore: swapped?.before,
     DataUndoable: swapped && isUndoable(stack, swapped),
+    DataReplaced: swapped?.keepAs,
     DataAdvice: failureAdvice(view, stack, release) || (release.failure && ''),
     SiteFailure: release.siteFailure || undefined,
     Current: release === currentRelease(stack),

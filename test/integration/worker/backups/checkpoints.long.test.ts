@@ -16,6 +16,7 @@ import { busyboxImage, loadBusyboxImage } from '../../lib/busybox-image.ts';
 import { startDockerd } from '../../lib/dockerd.ts';
 import { checkpointNode } from './checkpoint-node.ts';
 import { mountDisk } from './loop-disk.ts';
+import { readKept } from '../../../../worker/backups/kept-data.ts';
 
 vi.setConfig({ testTimeout: 90_000 });
 const run = promisify(execFile);
@@ -83,7 +84,10 @@ function take(id, names, isDemanded = true) {
 
 async function linesIn(id, name) {
   const target = await mkdtemp(join(root, 'target-'));
-  await nodes[name[0]].shadows.copyKept({ id, name }, target, signal);
+  const { shadows } = nodes[name[0]];
+  await readKept({ shadows }, { name, checkpointId: id }, signal, (tree) =>
+    shadows.copyTree(tree, target, signal),
+  );
   return (await readFile(join(target, '_data/log'))).length;
 }
 

@@ -11,13 +11,21 @@ import { runVolumeExport } from '../../../../cli/commands/volumes/archives/expor
 import { FramedStream } from '../../../../proto/streams/framed-stream.ts';
 import { memoryConnection } from '../../../../common/run/rpc/memory-connection.ts';
 import { NodeBackupClient } from '../../../../manager/backups/repository/node-client.ts';
-import { newImportVolumeJob, newResticRepository } from '../../../../proto/gen/backups.ts';
+import {
+  newImportVolumeJob,
+  newResticRepository,
+  newRestoreVolumeJob,
+  newSnapshotPathJob,
+} from '../../../../proto/gen/backups.ts';
 import { BackupServer } from '../../../../worker/backups/backup-server.ts';
 import { LocalCopies } from '../../../../worker/volumes/local-copies.ts';
 import { HostBackupFiles } from '../../../../worker/backups/platform/backup-files.ts';
 import { TarArchives } from '../../../../worker/backups/platform/tar-archives.ts';
 import { measureTree } from '../../../../worker/volumes/platform/measure-tree.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { newKeptData } from '../../../../proto/gen/objects.ts';
+import { KeptShadows } from '../../../../worker/backups/platform/kept-shadows.ts';
+import { replacedIds, replacedPath } from '../../../../worker/volumes/platform/replaced-trees.ts';
 
 const { signal } = new AbortController();
 const clock = new VirtualClock();
@@ -34,15 +42,18 @@ const listing = (path) =>
     `cd ${path}; find . -printf '%p %M %U:%G %n %l\\n' -type f -printf '%p %T@\\n' -exec cksum {} + | sort; getfattr -hRd -m - a`,
   );
 
-/** An engine whose only volume is in `volumes/v`. */
+/** An engine whose volumes are in `volumes`. */
 const host = {
   find: async (name) => {
-    const directory = join(root, 'volumes/v/_data');
+    const directory = join(root, `volumes/${name}/_data`);
     if (!fs.existsSync(directory)) return undefined;
-    return { name, directory, labels, isEmpty: fs.readdirSync(directory).length === 0 };
+    const ids = await replacedIds(directory);
+    const kept = ids.map((id) => ({ id, directory: replacedPath(directory, id) }));
+    const replaced = ids.length > 0 ? kept : undefined;
+    return { name, directory, labels, replaced, isEmpty: fs.readdirSync(directory).length === 0 };
   },
   create: async (name, given) => {
-    if (fs.mkdirSync(join(root, 'volumes/v/_data'), { recursive: true })) labels = given;
+    if (fs.mkdirSync(join(root, `volumes/${name}/_data`), { recursive: true })) labels = given;
     return await host.find(name);
   },
   remove: async () => sh('rm -r volumes/v'),
@@ -56,6 +67,10 @@ const server = new BackupServer({
   repository: () => undefined,
   files: new HostBackupFiles(),
   archives: new TarArchives(),
+  shadows: {
+    keptTree: (copy) => new KeptShadows(root).keptTree(copy),
+    copyTree: (...args) => new KeptShadows(root).copyTree(...args),
+  },
   clock,
 });
 const openStream = async ({ request }) => {
@@ -86,10 +101,11 @@ async function importFrom(path, { opened, staged, leftOut = [], ...fields } = {}
   return result;
 }
 
+const currentData = { kind: 'exportVolume', value: { name: 'v', pauses: false } };
+
 /** Returns the warnings. Standard output is the file `stdout`. */
-async function exportTo(path, flags = {}, frames = (all) => all) {
+async function exportTo(path, flags = {}, frames = (all) => all, job = currentData) {
   let warnings = '';
-  const job = { kind: 'exportVolume', value: { name: 'v', pauses: false } };
   const context = {
     api: { stream: async () => frames(await node.export(job, signal)) },
     sinks: { out: { write: async (bytes) => fs.appendFileSync(join(root, 'stdout'), bytes) } },
@@ -225,3 +241,74 @@ test('an export that is inconsistent or cut replaces nothing and leaves nothing 
   expect(await exportTo('v.tar', { overwrite: true, live: true })).toContain('not consistent');
   expect(sh('tar -tf v.tar | sort')).toBe('./\n./a\n./b\n');
 });
+
+const replacedId = '20270109-120000';
+
+test.each([
+  [
+    'a checkpoint',
+    'checkpoints/c1.v/tree/_data',
+    { checkpointId: 'c1' },
+    'rm checkpoints/*/listing',
+  ],
+  [
+    'replaced content',
+    `volumes/v/shoal-replaced-${replacedId}`,
+    { replacedId },
+    'mv volumes/v/shoal-r* volumes/v/shoal-pruned',
+  ],
+])(
+  '%s is listed, exported and copied, but not while it is removed',
+  async (_, tree, id, remove) => {
+    sh(`mkdir -p volumes/v/_data checkpoints/c1.v/tree in/up/deep; touch checkpoints/c1.v/listing
+  head -c 20000000 /dev/zero > in/big; echo x > 'in/up/[a]\\n*'; touch in/up/ab in/up/deep/c; ln -s /usr in/link
+  setfattr -n user.k -v value in/a; cp -a in ${tree}`);
+    const job = (path, isRecursive = false) =>
+      newSnapshotPathJob({ kept: newKeptData({ name: 'v', ...id }), path, isRecursive });
+    const list = async (...args) =>
+      (await node.listFiles(job(...args), signal)).entries.map(
+        (one) => `${one.type} ${one.path} ${one.sizeBytes}`,
+      );
+    const read = (to, path, frames) =>
+      exportTo(to, {}, frames, { kind: 'exportSnapshot', value: job(path) });
+    expect(await list('')).toEqual([
+      'file a 1024',
+      'file b 900000',
+      'file big 20000000',
+      'symlink link 0',
+      'dir up 0',
+    ]);
+    expect(await list('up', true)).toEqual([
+      'file up/[a]\\n* 2',
+      'file up/ab 0',
+      'dir up/deep 0',
+      'file up/deep/c 0',
+    ]);
+    expect(await list('up/ab')).toEqual(['file up/ab 0']);
+    for (const path of ['up/a', 'link/bin'])
+      await expect(list(path)).rejects.toThrow(`has no ${path}`);
+
+    await read('one', 'up/[a]\\n*');
+    expect(sh('find one -type f')).toBe('one/up/[a]\\n*\n');
+    await read('all', '');
+    const copying = newRestoreVolumeJob({
+      name: 'copy',
+      sourceName: 'v',
+      operationId: 'op',
+      ...id,
+    });
+    for (const verb of ['stage', 'swap']) await node.restore(verb, copying, signal);
+    for (const path of ['all', 'volumes/copy/_data', tree])
+      expect(listing(path)).toBe(listing('in'));
+
+    async function* removing(frames) {
+      let bytes = 0;
+      for await (const frame of frames) {
+        if (bytes < 100_000 && (bytes += frame.length) >= 100_000) sh(remove);
+        yield frame;
+      }
+    }
+    await expect(read('cut', '', removing)).rejects.toThrow(/failed: .* of volume v is gone/);
+    expect(fs.existsSync(join(root, 'cut'))).toBe(false);
+  },
+);

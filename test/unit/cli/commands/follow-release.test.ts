@@ -82,7 +82,8 @@ test('a small terminal keeps the services that are not ready, below other text',
 test.for([
   [{ Checkpoint: { State: 'skipped', Reason: 'slow', Omitted: [] } }, /^0 no checkpoint: slow/],
   [{ DataUndoable: true }, /^1000 .*rollback shop --data --undo/],
-])('%j is printed in time', async ([{ Checkpoint, DataUndoable }, text]) => {
+  [{ DataReplaced: '20270109-120000' }, /^1000 .*--data-from shop --at 20270109-120000"/],
+])('%j is printed in time', async ([fields, text]) => {
   let nowMs = 0;
   let errors = '';
   const context = {
@@ -91,8 +92,7 @@ test.for([
         State: nowMs ? 'succeeded' : 'running',
         StartedAt: '',
         Services: [],
-        Checkpoint,
-        DataUndoable,
+        ...fields,
       }),
     },
     clock: { nowMs: () => nowMs, sleep: async () => void (nowMs += 1000) },
