@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { orUndefined } from '../../common/run/failures.ts';
 import { buffer } from 'node:stream/consumers';
 import { connect } from 'node:tls';
 import { contextRules, identityCheck, isManagerOf } from '../../common/platform/tls/credentials.ts';
@@ -23,7 +24,10 @@ import {
 import { trustOf } from '../../manager/ca/issuing.ts';
 import { checkedStorage } from '../../manager/backups/repository/repository-spec.ts';
 import type { NodeRow } from '../../manager/store/rows.ts';
-import type { BackupStorage } from '../../manager/backups/repository/repositories.ts';
+import {
+  volumeRepository,
+  type BackupStorage,
+} from '../../manager/backups/repository/repositories.ts';
 import type { ResticRepository } from '../../proto/gen/backups.ts';
 import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 import { describeSnapshot, validOnly } from '../../worker/backups/snapshots.ts';
@@ -99,7 +103,7 @@ export class RestoreLocation {
       rehearse ? [] : answeringManagers(chosen.state),
     ]);
     const { location } = storage;
-    const disk = await this.#disk(survey, signal);
+    const disk = await this.#disk(survey, storage, signal);
     return {
       storage,
       survey,
@@ -127,32 +131,44 @@ export class RestoreLocation {
     return [host, request.dataPathAddress];
   }
 
+  #open(access: ResticRepository): Restic {
+    return new Restic(access, { cacheDirectory: `${this.#parts.paths.worker}/backup/cache` });
+  }
+
   #reader(storage: BackupStorage, signal: AbortSignal): LocationReader {
-    const { paths, clock } = this.#parts;
-    const open = (access: ResticRepository): Restic =>
-      new Restic(access, { cacheDirectory: `${paths.worker}/backup/cache` });
+    const { clock } = this.#parts;
     return {
       storage,
       clock,
       list: async (access) => {
-        const all = await open(access).snapshots(signal);
+        const all = await this.#open(access).snapshots(signal);
         return all && validOnly(all).map(describeSnapshot);
       },
-      read: (access, { id, fileName }) => buffer(open(access).dump(id, fileName, signal)),
+      read: (access, { id, fileName }) => buffer(this.#open(access).dump(id, fileName, signal)),
     };
   }
 
   async #disk(
     survey: Survey,
+    storage: BackupStorage,
     signal: AbortSignal,
-  ): Promise<Pick<RestoreSetting, 'freeBytes' | 'localVolumes'>> {
+  ): Promise<Pick<RestoreSetting, 'freeBytes' | 'localVolumes' | 'measuredBytes'>> {
     const { engine, clock } = this.#parts;
     if (engine.volumes === undefined || survey.volumes.length === 0)
       return { freeBytes: 0, localVolumes: [] };
     const host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
     const [{ freeBytes }, volumes] = await Promise.all([host.storage(signal), host.list(signal)]);
+    const sizeBytes = survey.volumes.reduce((sum, { chosen }) => sum + (chosen?.sizeBytes ?? 0), 0);
+    const measuredBytes = new Map<string, number>();
+    for (const { row, chosen } of sizeBytes > freeBytes ? survey.volumes : []) {
+      const repository = this.#open(volumeRepository(storage, row.id));
+      // A damaged snapshot must not keep the others from being restored.
+      const bytes = chosen && (await orUndefined(repository.restoredBytes(chosen, signal), signal));
+      if (bytes !== undefined) measuredBytes.set(row.id, bytes);
+    }
     return {
       freeBytes,
+      measuredBytes,
       localVolumes: volumes.filter((one) => !one.isEmpty).map((one) => one.name),
     };
   }

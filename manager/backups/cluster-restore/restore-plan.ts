@@ -45,6 +45,8 @@ export interface RestoreSetting {
   /** The room for volumes on this node, and the volumes that have data on it. */
   readonly freeBytes: number;
   readonly localVolumes: readonly string[];
+  /** The sizes of snapshots without their holes, by volume. They are measured only if the disk seems too small. */
+  readonly measuredBytes?: ReadonlyMap<string, number>;
 }
 
 /** @throws ShoalError `invalidArgument` if a rehearsal would take an address of the original */
@@ -298,13 +300,16 @@ function survivorWarnings(view: StoreView, { answering }: RestoreSetting): reado
 }
 
 function refusals({ state, volumes }: Survey, setting: RestoreSetting): readonly string[] {
-  const { answering, freeBytes, localVolumes, nodes } = setting;
+  const { answering, freeBytes, localVolumes, measuredBytes, nodes } = setting;
   const bytes = volumes
     .filter(
       ({ entry }) =>
         isRestorable(entry) && !isHostPath(entry.name) && !localVolumes.includes(entry.name),
     )
-    .reduce((sum, { chosen }) => sum + (chosen?.sizeBytes ?? 0), 0);
+    .reduce(
+      (sum, { row, chosen }) => sum + (measuredBytes?.get(row.id) ?? chosen?.sizeBytes ?? 0),
+      0,
+    );
   return [
     2 * answering.length > managersIn(state.store.view).length &&
       `the cluster still runs on ${namesOf(answering)}, and a restore would stop it: test the backups with --rehearse, or shut those managers down first`,

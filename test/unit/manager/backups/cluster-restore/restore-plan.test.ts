@@ -99,6 +99,8 @@ test('a cluster that still runs and too little disk are refused', async () => {
   await rig.backUpState();
   const { Refusals } = await rig.planRestore({ answering: [rig.view.node('n1')], freeBytes: 512 });
   expect(Refusals).toEqual([like(/still runs on n1.*--rehearse/), like(/need 1KiB.*512B free/)]);
+  const sparse = { freeBytes: 512, measuredBytes: new Map([['data', 512]]) };
+  expect((await rig.planRestore(sparse)).Refusals).toEqual([]);
 });
 
 test('the anonymous volume of a task of 0.3.0 is named', async () => {
