@@ -123,6 +123,8 @@ export const deadlines = {
 
   /** A backup or a check of the repository ends. It then fails. The node ends one that stalls much sooner. */
   backupRunMs: 86_400_000,
+  /** The other volumes of a set are ready for their pause. Those that are ready then pause without them. */
+  backupGatherMs: 600_000,
 
   /** The work ends for which such a backup waits. A scheduled backup then gives up until its next time. */
   backupWaitMs: 1_800_000,

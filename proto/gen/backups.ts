@@ -2603,7 +2603,10 @@ export interface BackupSnapshot {
   readonly series: string;
   /** For the cluster's state: the starts of the hashes of its file trees and images, joined by dots. Empty if unknown. */
   readonly needs: string;
-  /** The id of the snapshots that one backup has taken together, each in its volume's repository. May be empty. */
+  /**
+   * The id of the snapshots that one backup has taken together, each in its volume's repository. May be empty.
+   * The files of a repeated attempt get a suffix such as `.2`, and belong to the dumps without it.
+   */
   readonly set: string;
   /** The other volumes of the set that the same tasks write to. The snapshot is usable only with theirs. */
   readonly partners: readonly string[];

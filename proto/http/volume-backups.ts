@@ -72,6 +72,8 @@ export interface BackupStatus {
   /** The number of the latest request for a backup. It has ended once `Served` has reached that number. */
   readonly Requested: number;
   readonly Served: number;
+  /** In the response to a request: the other volumes that the backup takes at the same moment. */
+  readonly With?: readonly string[] | undefined;
   /** The latest backup that succeeded. */
   readonly Last?:
     | {
@@ -135,6 +137,8 @@ export interface VolumeSnapshot {
   readonly Warning?: string | undefined;
   /** True if a check has found that the snapshot lacks data. */
   readonly Damaged?: boolean | undefined;
+  /** In a list, true if another volume of its services lacks the snapshot of the same moment. */
+  readonly Incomplete?: boolean | undefined;
 }
 
 export interface RestoreRequest {
@@ -143,6 +147,8 @@ export interface RestoreRequest {
   readonly Snapshot: string;
   /** The node that replaces a lost home. Empty to restore at the home. */
   readonly To: string;
+  /** Leaves the other volumes of its services as they are, although they were backed up together. */
+  readonly Alone?: boolean | undefined;
   /** The stack whose label a new volume gets. */
   readonly Stack?: string | undefined;
   /** Only checks the request and describes its effect. */
@@ -154,6 +160,8 @@ export interface RestoreResponse {
   /** The node that gets the data. */
   readonly Node: string;
   readonly Snapshot: VolumeSnapshot;
+  /** The other volumes of its services, which get their snapshots of the same moment. */
+  readonly With?: readonly { readonly Name: string; readonly Snapshot: string }[] | undefined;
   /** What will be lost, and what else the user should know first. */
   readonly Consequences: readonly string[];
   /** True if the restore replaces data, and the node keeps that until a prune. */

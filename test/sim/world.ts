@@ -97,7 +97,7 @@ export class World {
   readonly #parts: WorldParts;
   readonly #connections: Connections;
   readonly #raftWatches = new Map<number, RaftWatch>();
-  readonly #backupStorage: BackupStorage = new Map();
+  readonly backupStorage: BackupStorage = new Map();
   #keys = 0;
   /** The leader's Raft id, by term. */
   readonly #leaders = new Map<number, number>();
@@ -359,7 +359,7 @@ export class World {
       registry: this.registry,
       shipping: this.shipping,
       autolock: this.autolock,
-      backupStorage: this.#backupStorage,
+      backupStorage: this.backupStorage,
       raftWatch: (incarnation) => this.#raftWatch(incarnation),
       hooks: {
         before: (call, container) => {

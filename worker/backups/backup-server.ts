@@ -148,11 +148,9 @@ export class BackupServer implements StreamHandler {
       case 'list':
         return await list(repository, signal, job.value.measuredId);
       case 'backUp':
-        return await (job.value.pass === BackupPass.passStandby ? this.#standby : this.#backup).run(
-          access,
-          job.value,
-          signal,
-        );
+        return await (job.value.pass === BackupPass.passStandby
+          ? this.#standby.run(access, job.value, signal)
+          : this.#backup.run(access, job.value, stream));
       case 'housekeeping':
         return await this.#housekeeper.run(repository, access.location, job.value, signal);
       case 'stage':

@@ -3,8 +3,6 @@ import type { Work } from '../../common/ports/disk-room.ts';
 import type { ByteStream } from '../../common/ports/streams.ts';
 import { checkpointLimits } from '../../common/pure/stacks/checkpoint-limits.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { awaitSignal } from '../../common/run/await-signal.ts';
-import { awaitWithin } from '../../common/run/deadline.ts';
 import { newBackupResult, type BackupResult, type CheckpointJob } from '../../proto/gen/backups.ts';
 import type { HostVolume, SaveOutcome } from '../../proto/ports/volume-host.ts';
 import { deadlines } from '../deadlines.ts';
@@ -18,8 +16,9 @@ import {
   type Attempt,
   type PhaseMs,
 } from './checkpoint-forecast.ts';
-import { fillShadows, roomFor, type Fill, type FillParts } from './shadow-fill.ts';
+import { fillShadows, roomFor, type Fill } from './shadow-fill.ts';
 import type { CopyEstimate } from './shadow-port.ts';
+import { meetLeader } from './shared-pauses.ts';
 import type { TreeBackupParts } from './tree-backup.ts';
 import { settledHome } from './volume-backup.ts';
 
@@ -139,9 +138,9 @@ export class Checkpoints {
         if (ms > hopelessFactor * limits.pause)
           throw new ShoalError('limitExceeded', tooSlowText('pause', ms, limits));
       },
-      meet: (point: string, inner: AbortSignal) => {
+      meet: async (point: string, inner: AbortSignal) => {
         hasCopied = true;
-        return meet(parts, stream, point === 'paused', inner);
+        await meetLeader(parts.clock, stream, point === 'paused', inner);
       },
     };
     try {
@@ -183,17 +182,4 @@ function workOf({ isDemanded }: CheckpointJob): Work {
 function limitsOf(job: CheckpointJob): PhaseMs {
   const { copyLimitMs: copy, pauseLimitMs: pause } = checkpointLimits(job);
   return job.isDemanded ? { copy: Infinity, pause: Infinity } : { copy, pause };
-}
-
-async function meet(
-  { clock }: FillParts,
-  stream: ByteStream,
-  isPaused: boolean,
-  signal: AbortSignal,
-): Promise<void> {
-  signal.throwIfAborted();
-  const answer = stream.write(Uint8Array.of(0)).then(() => stream.read());
-  const error = (): Error => new ShoalError('conflict', 'the other nodes did not pause in time');
-  const limit = { clock, durationMs: deadlines.allPausedMs, signal, error };
-  if (!(await (isPaused ? awaitWithin(limit, answer) : awaitSignal(answer, signal)))) throw error();
 }

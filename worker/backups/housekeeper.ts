@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
-import { hasIdPrefix } from '../../common/pure/backups/snapshot-id.ts';
+import { backupOfSet, hasIdPrefix } from '../../common/pure/backups/snapshot-id.ts';
 import {
   newBackupResult,
   type BackupResult,
@@ -61,7 +61,7 @@ export class Housekeeper {
   async #tidy(
     repository: Repository,
     location: string,
-    { keep, series, nowMs, expiredIds, verifiedId }: HousekeepingJob,
+    { keep, series, nowMs, expiredIds, verifiedId, keptSets }: HousekeepingJob,
     signal: AbortSignal,
   ): Promise<BackupResult> {
     const all = await repository.snapshots(signal);
@@ -74,9 +74,12 @@ export class Housekeeper {
       (each) => series === '' || factOf(each, 'series') === asTagValue(series),
     );
     const expired = new Set(keep === undefined ? [] : expiredSnapshots(own, keep, nowMs));
-    for (const each of expired)
-      if (verifiedId !== '' && hasIdPrefix(describeSnapshot(each), verifiedId))
-        expired.delete(each);
+    const kept = new Set(keptSets.map(backupOfSet));
+    for (const each of expired) {
+      const snapshot = describeSnapshot(each);
+      const isVerified = verifiedId !== '' && hasIdPrefix(snapshot, verifiedId);
+      if (isVerified || kept.has(backupOfSet(snapshot.set))) expired.delete(each);
+    }
     for (const each of own) if (expiredIds.includes(each.id)) expired.add(each);
     if (expired.size > 0) {
       if (Math.abs(this.#parts.clock.wallMs() - nowMs) > clockSlackMs)

@@ -18,7 +18,7 @@ const bytesPerEntry = 2048;
 
 export interface FillParts {
   readonly copies: LocalCopies;
-  readonly writers: VolumeWriters;
+  readonly writers: Pick<VolumeWriters, 'paused' | 'running' | 'undisturbed'>;
   readonly clock: Clock;
 }
 

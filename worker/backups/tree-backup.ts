@@ -34,6 +34,10 @@ export interface BackupRun {
   readonly repository: Repository;
   readonly volume: HostVolume;
   readonly hold: Hold;
+  /** Why the job makes no local copy. */
+  readonly withoutCopy?: string | undefined;
+  /** Called when the job gives its copy up, and before it goes on without one. It may throw. */
+  readonly lostCopy?: (reason: string) => void;
 }
 
 export async function treeTags(
@@ -127,9 +131,11 @@ export class TreeBackup {
   /** Without a running container there is no pause to shorten. */
   async #openShadow(): Promise<void> {
     const { shadows, writers } = this.#parts;
-    if ((await writers.running([this.#run.volume], this.#signal)).length === 0) return;
+    const { volume, withoutCopy } = this.#run;
+    if ((await writers.running([volume], this.#signal)).length === 0) return;
+    if (withoutCopy !== undefined) return await this.#dropShadow(withoutCopy);
     try {
-      this.#shadow = await shadows.open(this.#run.volume, this.#signal);
+      this.#shadow = await shadows.open(volume, this.#signal);
     } catch (error) {
       if (this.#signal.aborted || !isShoalError(error)) throw error;
       this.#pause.pauseReason = error.message;
@@ -164,6 +170,7 @@ export class TreeBackup {
       if (this.#signal.aborted || !isShoalError(error)) throw error;
       // A repository on the same disk may need the space of the copy.
       if (!shadow.lost.aborted && error.code !== 'diskFull') throw error;
+      this.#run.lostCopy?.(error.message);
       await this.#dropShadow(error.message);
       return undefined;
     }

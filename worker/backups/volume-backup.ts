@@ -1,3 +1,4 @@
+import type { ByteStream } from '../../common/ports/streams.ts';
 import { refused, ShoalError } from '../../common/pure/errors.ts';
 import { taskLabels } from '../../common/pure/docker/task-labels.ts';
 import {
@@ -12,8 +13,9 @@ import { isHostPath } from '../volumes/users.ts';
 import { dumpFileName, refuseEmpty } from './dump-content.ts';
 import { strictCommand } from './strict-command.ts';
 import type { BackupPorts } from './port.ts';
-import { manualTags } from './snapshot-tags.ts';
-import { factTags, openOrCreate, storeFile } from './snapshots.ts';
+import type { FillParts } from './shadow-fill.ts';
+import { SharedPauses } from './shared-pauses.ts';
+import { jobTags, openOrCreate, storeFile } from './snapshots.ts';
 import { TreeBackup, type BackupRun } from './tree-backup.ts';
 import type { VolumeWriters, VolumeWritersParts } from './volume-writers.ts';
 import { PendingWrites } from './pending-writes.ts';
@@ -26,17 +28,21 @@ export class VolumeBackup {
   readonly #parts: VolumeBackupParts;
   readonly #writers: VolumeWriters;
   readonly #pending: PendingWrites;
+  readonly #shared: SharedPauses;
+  /** Why a backup has lost its local copy in or after a shared pause, by volume. The next one makes none. */
+  readonly #lostCopies = new Map<string, string>();
 
   constructor(parts: VolumeBackupParts, writers: VolumeWriters) {
     this.#parts = parts;
     this.#writers = writers;
     this.#pending = new PendingWrites(parts);
+    this.#shared = new SharedPauses(writers, parts.clock);
   }
 
-  run(access: ResticRepository, job: BackUpVolumeJob, signal: AbortSignal): Promise<BackupResult> {
+  run(access: ResticRepository, job: BackUpVolumeJob, stream: ByteStream): Promise<BackupResult> {
     const { copies } = this.#parts;
     const options = { activity: 'backing up', preempt: false };
-    return copies.hold(job.name, options, signal, async (hold) => {
+    return copies.hold(job.name, options, stream.signal, async (hold) => {
       const volume = await settledHome(this.#parts, job, hold.signal);
       const run = { repository: this.#parts.repository(access), volume, hold };
       if (job.pass === BackupPass.passCommand) return await this.#storeOutput(run, job);
@@ -47,9 +53,33 @@ export class VolumeBackup {
       const paths = isHostPath(job.name) ? copies.host.paths : undefined;
       await using pinned = paths && (await paths.pin(job.name, hold.signal));
       const tree = { ...run, volume: { ...volume, directory: pinned?.path ?? volume.directory } };
-      const backup = new TreeBackup({ ...this.#parts, writers: this.#writers }, tree);
+      const backup = job.sharesPause
+        ? this.#sharing(tree, job.set, stream)
+        : new TreeBackup({ ...this.#parts, writers: this.#writers }, tree);
       return { ...(await backup.store(job)), unsaved };
     });
+  }
+
+  /** Such a backup cannot pause again by itself, because its files would be from another moment. */
+  #sharing(run: BackupRun, set: string, stream: ByteStream): TreeBackup {
+    const { volume, hold } = run;
+    let hasMet = false;
+    const writers: FillParts['writers'] = {
+      running: (...args) => this.#writers.running(...args),
+      undisturbed: (...args) => this.#writers.undisturbed(...args),
+      paused: (...args) => {
+        hasMet = true;
+        return this.#shared.paused({ set, stream, hold }, ...args);
+      },
+    };
+    const lostCopy = (reason: string): void => {
+      if (!hasMet) return;
+      this.#lostCopies.set(volume.name, reason);
+      throw new ShoalError('conflict', reason);
+    };
+    const withoutCopy = this.#lostCopies.get(volume.name);
+    this.#lostCopies.delete(volume.name);
+    return new TreeBackup({ ...this.#parts, writers }, { ...run, withoutCopy, lostCopy });
   }
 
   /** The standby lacks what is only in the home's page cache. */
@@ -68,10 +98,8 @@ export class VolumeBackup {
     return newBackupResult({ repositoryId, storageHost });
   }
 
-  async #storeOutput(
-    { repository, hold }: BackupRun,
-    { taskId, command, series, isManual }: BackUpVolumeJob,
-  ): Promise<BackupResult> {
+  async #storeOutput({ repository, hold }: BackupRun, job: BackUpVolumeJob): Promise<BackupResult> {
+    const { taskId, command } = job;
     const { copies, containers } = this.#parts;
     const { signal } = hold;
     await openOrCreate(repository, signal);
@@ -82,12 +110,11 @@ export class VolumeBackup {
       hold.report({ text: 'backing up' });
       return refuseEmpty(containers.output(task.containerId, strictCommand(command), inner), hold);
     };
-    const tags = [...factTags('series', series), ...manualTags({ isManual })];
     const waiting = (text: string): void => hold.report({ text, isWaiting: true });
     const snapshot = await storeFile(
       repository,
       { fileName: dumpFileName, content, waiting },
-      tags,
+      jobTags(job),
       signal,
     );
     return newBackupResult({ snapshots: [snapshot] });

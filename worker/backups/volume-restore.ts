@@ -58,6 +58,7 @@ export class VolumeRestore {
       const staged = existing && (await files.staged(existing));
       if (staged?.operationId === job.operationId)
         return describeSnapshot(await readSnapshot(repository, staged.snapshotId, signal));
+      requireFreeId(existing, job);
       const snapshot = await readSnapshot(repository, job.snapshot, signal);
       if (existing !== undefined) await files.discard(existing);
       if (!job.asEmpty) await this.#checkFits(snapshot, signal);
@@ -70,7 +71,8 @@ export class VolumeRestore {
       // A swap marks a stale copy as incoming, so the mark says nothing after an earlier attempt.
       const replacesPartial =
         job.recover && staged === undefined && volume.record?.state === CopyState.copyIncoming;
-      const restore = { operationId: job.operationId, snapshotId: snapshot.id, replacesPartial };
+      const { operationId, keepAs } = job;
+      const restore = { operationId, snapshotId: snapshot.id, replacesPartial, keepAs };
       const wrote = copies.count(job.name, sizeBytes);
       await files.stage(volume, restore, (target) =>
         job.asEmpty
@@ -92,13 +94,11 @@ export class VolumeRestore {
       const volume = await this.#target(job, signal);
       if (volume && (await files.staged(volume))?.operationId === operationId) return;
       if (isUndone(volume, job)) return;
-      const ids = volume?.replaced?.map(({ id }) => id) ?? [];
-      if (keepAs !== '' && (replacedAtMs(keepAs) === undefined || ids.includes(keepAs)))
-        throw refused(`volume ${name} cannot keep its content as ${keepAs}: try again`);
+      requireFreeId(volume, job);
       const foreign = await copies.foreignUser(name, signal);
       if (foreign !== undefined) throw usedBy(name, foreign);
       if (replacedId === '' || job.sourceName) return await this.#stageCopy(volume, job, signal);
-      if (volume === undefined || !ids.includes(replacedId))
+      if (!volume?.replaced?.some(({ id }) => id === replacedId))
         throw refused(
           `the replaced content ${replacedId} of volume ${name} is no longer on the node: it was pruned or already brought back, and "shoal volume inspect" lists what is kept`,
         );
@@ -342,4 +342,10 @@ function isUndone(
 ): boolean {
   const ids = volume?.replaced?.map(({ id }) => id) ?? [];
   return replacedId !== '' && ids.includes(keepAs) && !ids.includes(replacedId);
+}
+
+function requireFreeId(volume: HostVolume | undefined, { name, keepAs }: RestoreVolumeJob): void {
+  const isTaken = volume?.replaced?.some(({ id }) => id === keepAs) === true;
+  if (keepAs !== '' && (isTaken || replacedAtMs(keepAs) === undefined))
+    throw refused(`volume ${name} cannot keep its content as ${keepAs}: try again`);
 }

@@ -33,6 +33,7 @@ export interface Pause<T> {
   readonly ended: (pausedMs: number) => void;
 }
 
+type Reading<T> = Omit<Pause<T>, 'prepare'>;
 type Volumes = readonly HostVolume[];
 
 /** A container that mounts the volume and has run at some time. */
@@ -67,18 +68,25 @@ export class VolumeWriters {
 
   /** Like `undisturbed`, with the volumes' containers paused. */
   async paused<T>(volumes: Volumes, pause: Pause<T>, signal: AbortSignal): Promise<T> {
+    using _ = await this.turn(signal);
+    await pause.prepare();
+    return await this.pausedInTurn(volumes, pause, signal);
+  }
+
+  /** Waits for the end of the node's other pauses. */
+  async turn(signal: AbortSignal): Promise<Disposable> {
     const permit = await this.#pauses.take(signal);
-    try {
-      await pause.prepare();
-      const ids = await this.running(volumes, signal);
-      const read =
-        ids.length === 0
-          ? pause.read
-          : (): Promise<T> => this.#frozen({ volumes, ids }, pause, signal);
-      return await this.undisturbed(volumes, read, signal, { inUse: startedLate, except: ids });
-    } finally {
-      permit.end();
-    }
+    return { [Symbol.dispose]: () => permit.end() };
+  }
+
+  /** The caller has the `turn`. Calls that run at the same time must have no container in common. */
+  async pausedInTurn<T>(volumes: Volumes, pause: Reading<T>, signal: AbortSignal): Promise<T> {
+    const ids = await this.running(volumes, signal);
+    const read =
+      ids.length === 0
+        ? pause.read
+        : (): Promise<T> => this.#frozen({ volumes, ids }, pause, signal);
+    return await this.undisturbed(volumes, read, signal, { inUse: startedLate, except: ids });
   }
 
   /** Runs `read`, and throws if any container could write to the volume meanwhile. */
@@ -108,7 +116,7 @@ export class VolumeWriters {
   /** If the kernel shows that the containers are frozen, the pause waits for no answer of a slow engine. */
   async #frozen<T>(
     { volumes, ids }: { volumes: Volumes; ids: readonly string[] },
-    pause: Pause<T>,
+    pause: Reading<T>,
     signal: AbortSignal,
   ): Promise<T> {
     const { containers, clock, pauseLimitMs: durationMs = pause.limitMs } = this.#parts;

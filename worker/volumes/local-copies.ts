@@ -41,6 +41,8 @@ export interface Hold {
    * @throws ShoalError `failedPrecondition` if a container runs or starts on the copy
    */
   excludeContainers(): Promise<void>;
+  /** Until the result is disposed of, any job that wants the copy preempts this one. */
+  givingWay(): Disposable;
 }
 
 /** Finishes or undoes interrupted work that has left a copy unfit for a task, such as half a restore. */
@@ -62,6 +64,7 @@ interface Holder {
   readonly group: TaskGroup;
   activity: CopyActivity;
   excludesContainers: boolean;
+  givesWay: boolean;
 }
 
 /** The node's copies of volumes. It lets one job at a time work on a copy. */
@@ -104,7 +107,8 @@ export class LocalCopies {
   ): Promise<T> {
     signal.throwIfAborted();
     while (this.#holders.has(name)) {
-      if (preempt) this.#holders.get(name)?.group.abort(preempted(name, activity));
+      const other = this.#holders.get(name);
+      if (preempt || other?.givesWay) other?.group.abort(preempted(name, activity));
       await this.#released.next(signal);
     }
     await using group = new TaskGroup(signal);
@@ -112,6 +116,7 @@ export class LocalCopies {
       group,
       activity: newCopyActivity({ text: activity }),
       excludesContainers: false,
+      givesWay: false,
     };
     this.#holders.set(name, holder);
     try {
@@ -121,6 +126,11 @@ export class LocalCopies {
           holder.activity = { ...holder.activity, isWaiting: false, ...change };
         },
         excludeContainers: () => this.#excludeContainers(name, holder),
+        givingWay: () => {
+          holder.givesWay = true;
+          this.#released.notify();
+          return { [Symbol.dispose]: () => void (holder.givesWay = false) };
+        },
       });
     } finally {
       this.#holders.delete(name);

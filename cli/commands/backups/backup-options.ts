@@ -58,6 +58,7 @@ function addReadVerbs(group: CliCommand, run: RunBody): void {
     .argument('[snapshot]', 'id, or with --undo that of a replaced content; the newest by default')
     .option('--undo', 'bring back what a restore or an import has replaced')
     .option('--cancel', 'stop the running restore or recovery, and leave the volume as it was')
+    .option('--alone', "leave the other volumes of the volume's services as they are")
     .option('-d, --detach', 'do not wait for the restore')
     .yesOption()
     .action(async (name: string, snapshot: string | undefined, flags: RestoreFlags) => {

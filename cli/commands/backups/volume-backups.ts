@@ -37,7 +37,14 @@ export async function runVolumeBackup(
     await callRoute(context, 'POST /shoal/volumes/backup/cancel', { query }, signal);
     return context.out(`${printable(`Cancelled the backup of ${name}.`)}\n`);
   }
-  const { Requested } = await callRoute(context, 'POST /shoal/volumes/backup', { query }, signal);
+  const { Requested, With = [] } = await callRoute(
+    context,
+    'POST /shoal/volumes/backup',
+    { query },
+    signal,
+  );
+  if (With.length > 0)
+    context.err(`${printable(`The backup also takes ${With.join(', ')}, at the same moment`)}.\n`);
   if (flags.detach === true) return;
   let askedMs = context.clock.nowMs();
   let work = 'backing up';

@@ -15,6 +15,7 @@ export interface RestoreFlags {
   readonly to?: string;
   readonly yes?: boolean;
   readonly detach?: boolean;
+  readonly alone?: boolean;
   readonly undo?: boolean;
   readonly cancel?: boolean;
 }
@@ -58,13 +59,14 @@ async function restore(
   signal: AbortSignal,
 ): Promise<void> {
   const call = async (Snapshot: string, DryRun: boolean): Promise<RestoreResponse> => {
-    const body = { Name: name, To: flags.to ?? '', Snapshot, DryRun };
+    const body = { Name: name, To: flags.to ?? '', Snapshot, Alone: flags.alone, DryRun };
     return await callRoute(context, 'POST /shoal/volumes/restore', { body }, signal);
   };
-  const { Snapshot, Consequences, Node } = await call(snapshot, true);
+  const { Snapshot, With = [], Consequences, Node } = await call(snapshot, true);
   const id = shortSnapshot(Snapshot.ID);
   const consequences = [
     `The data will be that of snapshot ${id}, from ${timeWithAge(Snapshot.Time, context.clock.wallMs())}.`,
+    ...togetherLine(With.map(({ Name }) => Name)),
     ...Consequences,
   ];
   const question = `${flags.to === undefined ? 'Restore' : 'Recover'} volume ${name} on ${Node}?`;
@@ -73,6 +75,10 @@ async function restore(
   if (flags.detach === true) return;
   const volume = await followRestore(context, { name, operationId }, signal);
   context.out(`${printable(`Restored volume ${name} on ${Node} from snapshot ${id}`)}.\n`);
+  for (const { Name, Snapshot: from } of With)
+    context.out(
+      `${printable(`Restored volume ${Name} on ${Node} from snapshot ${shortSnapshot(from)}`)}.\n`,
+    );
   nameServices(context, volume);
   if (KeepsReplaced === true) context.err(undoHint(name, volume.Copies));
 }
@@ -86,14 +92,15 @@ async function undo(
     callRoute(
       context,
       'POST /shoal/volumes/restore/undo',
-      { body: { Name: name, ID, DryRun } },
+      { body: { Name: name, ID, Alone: flags.alone, DryRun } },
       signal,
     );
   const describe = (one: ReplacedContentInfo): string =>
     `${one.ID} (${replacedSize([one])}, replaced ${agoText(one.Time, context.clock.wallMs()) ?? ''})`;
-  const { Content, Others, Consequences, Node } = await call(snapshot, true);
+  const { Content, Others, With = [], Consequences, Node } = await call(snapshot, true);
   const consequences = [
     `The data will be the replaced content ${describe(Content)}.`,
+    ...togetherLine(With),
     ...Consequences,
     ...(Others.length === 0
       ? []
@@ -105,8 +112,14 @@ async function undo(
   const { OperationID: operationId } = await call(Content.ID, false);
   if (flags.detach === true) return;
   const volume = await followRestore(context, { name, operationId }, signal);
-  context.out(`${printable(`Volume ${name} on ${Node} has the content ${Content.ID} again`)}.\n`);
+  for (const one of [name, ...With])
+    context.out(`${printable(`Volume ${one} on ${Node} has the content ${Content.ID} again`)}.\n`);
   nameServices(context, volume);
+}
+
+function togetherLine(names: readonly string[]): readonly string[] {
+  if (names.length === 0) return [];
+  return [`The data of ${names.join(', ')} goes back to the same moment, unless you add --alone.`];
 }
 
 function nameServices(context: CommandContext, { Services }: ClusterVolume): void {

@@ -269,6 +269,8 @@ export class SnapshotOffer {
       Name: name,
       To,
       Snapshot: snapshot.ID,
+      // The deploy offers each empty volume, and must not replace the data of another.
+      Alone: true,
       Stack: this.#deploy.plan.Stack,
       DryRun: false,
     };
@@ -330,7 +332,8 @@ function offerOf(volume: Candidate, all: readonly VolumeSnapshot[]): Offer | und
   );
   if (earlier.every(({ Size }) => Size === 0)) return undefined;
   // A backup that fails after its extra dump leaves that dump as the newest snapshot.
-  const snapshot = earlier.findLast(({ Extra, Damaged }) => !Extra && !Damaged) ?? earlier.at(-1);
+  const snapshot =
+    earlier.findLast((one) => !one.Extra && !one.Damaged && !one.Incomplete) ?? earlier.at(-1);
   return snapshot && { ...volume, snapshot };
 }
 

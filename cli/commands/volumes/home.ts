@@ -10,6 +10,7 @@ export interface RecoverFlags {
   readonly to: string;
   readonly from: 'backup' | 'stale' | 'empty';
   readonly snapshot?: string;
+  readonly alone?: boolean;
   readonly yes?: boolean;
 }
 

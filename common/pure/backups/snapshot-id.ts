@@ -5,3 +5,8 @@ export function hasIdPrefix(
 ): boolean {
   return snapshot.id.startsWith(prefix) || snapshot.formerId.startsWith(prefix);
 }
+
+/** A set's id without the suffix, such as `.2`, that the files of a repeated attempt get. */
+export function backupOfSet(set: string): string {
+  return set.replace(/\.\d+$/, '');
+}

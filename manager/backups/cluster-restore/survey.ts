@@ -11,6 +11,7 @@ import {
   type RestoredVolume,
 } from '../../../proto/gen/objects.ts';
 import { backupMethod } from '../rules/backup-method.ts';
+import { wholeSnapshots } from '../rules/snapshot-sets.ts';
 import { isRestorable } from '../rules/unrestored.ts';
 import { seriesOf, type VolumeRow } from '../../store/tables/volumes.ts';
 import { copyOn, homeNode } from '../../volumes/rules/copies.ts';
@@ -161,21 +162,28 @@ async function surveyVolumes(
   const volumes: SurveyedVolume[] = [];
   const work = async (): Promise<void> => {
     for (const [index, row] of waiting) {
+      const entry = newRestoredVolume({ name: row.id, hasOthers: true });
+      const unchosen = { row, entry, snapshots: [], chosen: undefined, error: '' };
       try {
-        const snapshots = await reader.list(volumeRepository(reader.storage, row.id));
-        volumes[index] = chooseSnapshot(view, row, snapshots ?? []);
+        const snapshots = (await reader.list(volumeRepository(reader.storage, row.id))) ?? [];
+        volumes[index] = { ...unchosen, snapshots };
       } catch (error) {
         if (!isShoalError(error)) throw error;
         if (error.code === 'unavailable')
           throw new ShoalError(error.code, `${describeVolume(row.id)}: ${error.message}`);
-        const entry = newRestoredVolume({ name: row.id, hasOthers: true });
-        volumes[index] = { row, entry, snapshots: [], chosen: undefined, error: error.message };
+        volumes[index] = { ...unchosen, error: error.message };
       }
     }
   };
   await Promise.all(Array.from({ length: maxListings }, work));
-  return volumes.map((one) =>
-    one.entry.isDump && returnsAsFiles(view, one.row, volumes)
+  const listings = new Map(
+    volumes.map((one) => [one.row.id, one.error ? undefined : one.snapshots]),
+  );
+  const chosen = volumes.map((one) =>
+    one.error ? one : chooseSnapshot(view, one, (other) => listings.get(other)),
+  );
+  return chosen.map((one) =>
+    one.entry.isDump && returnsAsFiles(view, one.row, chosen)
       ? { ...one, entry: { ...one.entry, load: undefined } }
       : one,
   );
@@ -209,10 +217,13 @@ function isBesideDatabase(view: StoreView, name: string): boolean {
 /** Takes the newest snapshot of the data that the state knows. Another series may be that of an empty volume. */
 function chooseSnapshot(
   view: StoreView,
-  row: VolumeRow,
-  snapshots: readonly BackupSnapshot[],
+  { row, snapshots }: SurveyedVolume,
+  snapshotsOf: Parameters<typeof wholeSnapshots>[1],
 ): SurveyedVolume {
-  const own = snapshots.filter(({ series }) => series === seriesOf(row));
+  const own = wholeSnapshots(
+    snapshots.filter(({ series }) => series === seriesOf(row)),
+    snapshotsOf,
+  );
   // Release 0.4.0 stored the dump for every volume of a service. Older files are better than none.
   const files = own.findLast(({ fileName }) => fileName === '');
   const chosen = files && isBesideDatabase(view, row.id) ? files : own.at(-1);

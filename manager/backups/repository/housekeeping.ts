@@ -15,15 +15,20 @@ export interface Housekeeping {
   readonly series: string;
   /** Snapshots that expire whatever `keep` says. */
   readonly expiredIds?: readonly string[];
+  /** Sets whose snapshots stay whatever `keep` says. */
+  readonly keptSets?: readonly string[];
 }
 
-export type HousekeepingOutcome = Pick<Taken, 'skippedHousekeeping' | 'warning'>;
+export interface HousekeepingOutcome extends Pick<Taken, 'skippedHousekeeping' | 'warning'> {
+  /** The sets of the snapshots that are left. Absent if the housekeeping was put off. */
+  readonly keptSets?: readonly string[];
+}
 
 /** Has a node remove expired snapshots and unused data. What it cannot do is put off until the next backup. */
 export async function runHousekeeping(
   parts: NodeJobParts,
   jobs: NodeJobs,
-  { target, keep, series, expiredIds = [] }: Housekeeping,
+  { target, keep, series, expiredIds = [], keptSets = [] }: Housekeeping,
   signal: AbortSignal,
 ): Promise<HousekeepingOutcome> {
   const checks = storedBackups(parts.proposer.view, target)?.state.checks;
@@ -35,13 +40,14 @@ export async function runHousekeeping(
     name,
     series,
     expiredIds,
+    keptSets,
     verifiedId: checks?.snapshot ?? '',
     keep: keep && newKeepPolicy(keep),
     nowMs: Math.floor(parts.clock.wallMs()),
   };
   try {
-    const { isAppendOnly } = await jobs.run((client) => client.housekeeping(job, signal), signal);
-    if (!isAppendOnly) return {};
+    const left = await jobs.run((client) => client.housekeeping(job, signal), signal);
+    if (!left.isAppendOnly) return { keptSets: left.snapshots.flatMap(({ set }) => set || []) };
     return { skippedHousekeeping: { reason: 'the storage is append-only', sinceMs: 0 } };
   } catch (error) {
     if (signal.aborted || !isShoalError(error)) throw error;

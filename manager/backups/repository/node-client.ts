@@ -61,6 +61,12 @@ export class NodeBackupClient {
     return await this.#run({ kind: 'backUp', value: newBackUpVolumeJob(job) }, signal);
   }
 
+  /** Begins a backup that shares its pause. The caller takes the node through its points, and ends with `readResult`. */
+  beginBackUp(job: Partial<BackUpVolumeJob>, signal: AbortSignal): Promise<ByteStream> {
+    const value = newBackUpVolumeJob({ ...job, sharesPause: true });
+    return this.#open({ kind: 'backUp', value }, signal);
+  }
+
   /** Oldest first, and empty if there is no repository. Any node that reaches the storage can list. */
   async snapshots(signal: AbortSignal, measuredId = ''): Promise<readonly BackupSnapshot[]> {
     return (await this.#run({ kind: 'list', value: { measuredId } }, signal)).snapshots;
@@ -188,8 +194,20 @@ export class NodeBackupClient {
 }
 
 /** Reads from a job that the node has accepted, so that an error is the job's outcome. */
-export function readJob(stream: ByteStream): Promise<Uint8Array | undefined> {
+function readJob(stream: ByteStream): Promise<Uint8Array | undefined> {
   return stream.read().catch(asOutcome);
+}
+
+/** Resolves when a job has reached its next point of a shared pause. */
+export async function arrival(stream: ByteStream): Promise<void> {
+  if ((await readJob(stream))?.length !== 1)
+    throw new ShoalError('internal', 'the job ended early');
+}
+
+/** Like `arrival`, for a first point. Returns the result of a job that has ended before it. */
+export async function arrivalOrResult(stream: ByteStream): Promise<BackupResult | undefined> {
+  const bytes = await readJob(stream);
+  return bytes?.length === 1 ? undefined : await readResult(stream, bytes);
 }
 
 /** Rejection handler for the stream of a job that has begun. */
@@ -199,8 +217,9 @@ export function asOutcome(cause: unknown): never {
   throw new ShoalError(cause.code, cause.message, { cause, fields });
 }
 
-export async function readResult(stream: ByteStream): Promise<BackupResult> {
-  const parts: Uint8Array[] = [];
+/** @param start what has been read of it already */
+export async function readResult(stream: ByteStream, start?: Uint8Array): Promise<BackupResult> {
+  const parts = start ? [start] : [];
   let length = 0;
   for (let bytes = await readJob(stream); bytes !== undefined; bytes = await readJob(stream)) {
     length += bytes.length;

@@ -46,9 +46,10 @@ export function jobNodeOf(node: NodeRow): JobNode {
 
 /** Runs restic jobs on one node and one repository. Its errors name the node. */
 export class NodeJobs {
+  /** For a step of another `NodeJobs` on the same node. */
+  readonly client: NodeBackupClient;
   readonly #parts: NodeJobParts;
   readonly #node: JobNode;
-  readonly #client: NodeBackupClient;
 
   /** Imports and exports need no `repository`. */
   constructor(
@@ -58,7 +59,7 @@ export class NodeJobs {
   ) {
     this.#parts = parts;
     this.#node = node;
-    this.#client = new NodeBackupClient(
+    this.client = new NodeBackupClient(
       parts.streams,
       node.nodeId,
       withCommonFormat(parts.proposer.view, repository),
@@ -81,7 +82,7 @@ export class NodeJobs {
     const name = node ? nodeName(node) : this.#node.nodeName;
     try {
       return await runStep(this.#parts, { ...policy, nodes: [this.#node], signal }, (inner) =>
-        job(this.#client, inner).catch(naming(name, inner)),
+        job(this.client, inner).catch(naming(name, inner)),
       );
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;

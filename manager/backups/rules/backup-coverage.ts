@@ -64,6 +64,8 @@ export interface Coverage extends BackupMethod {
   readonly exclusion: Exclusion | undefined;
   /** The services that run at the home, writers first. */
   readonly services: readonly ServiceRow[];
+  /** Identifies each slot that writes to it. */
+  readonly writers: readonly string[];
 }
 
 interface User {
@@ -80,7 +82,7 @@ export function backupCoverage(view: StoreView): readonly Coverage[] {
   const byDefault = backupRepository(view)?.spec.defaultSchedule ?? '';
   const uses = servicesWithMounts(view)
     .flatMap((service) => slotUsesOf(view, service))
-    .flatMap((slot) => slot.uses.filter(isBound).map((use) => ({ ...use, service: slot.service })))
+    .flatMap((slot) => slot.uses.filter(isBound).map((use) => ({ ...slot, ...use })))
     .toSorted((left, right) => Number(left.isReadOnly) - Number(right.isReadOnly));
   const byVolume = Map.groupBy(uses, ({ name }) => name);
   const expiring = expiringVolumes(view);
@@ -96,7 +98,8 @@ export function backupCoverage(view: StoreView): readonly Coverage[] {
     const exclusion = isStorage ? 'repository' : isCopy ? 'copy' : usual;
     const schedule = own || (exclusion === undefined ? byDefault : '');
     const services = [...new Set(users.map(({ service }) => service))];
-    return { ...method, volume, schedule, isOwn: own !== '', exclusion, services };
+    const writers = users.flatMap((use) => (use.isReadOnly ? [] : `${use.service.id}.${use.slot}`));
+    return { ...method, volume, schedule, isOwn: own !== '', exclusion, services, writers };
   });
 }
 

@@ -2,6 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { invalid, isShoalError, refused } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import type { Op } from '../../../proto/gen/changeset.ts';
 import { newBackupSuccess } from '../../../proto/gen/objects.ts';
 import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
 import type { RestoreRequest, RestoreResponse } from '../../../proto/http/volume-backups.ts';
@@ -18,6 +19,7 @@ import { newestWarning, shrinkWarning } from '../volumes/shrunk-snapshot.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { snapshotView } from '../volumes/backup-views.ts';
 import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
+import { chooseSet, planMember, type RestoreSet, type SetMember } from './restore-set.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
 import { pairReportOf } from '../../standby/rules/pairs.ts';
@@ -27,7 +29,7 @@ import { deadlines } from '../../deadlines.ts';
 import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import type { ControlParts } from '../../controlapi/control-parts.ts';
 
-/** How long the listing of a dry run serves the request that follows it. */
+/** How long the choice of a dry run serves the request that follows it. */
 const listingKeepMs = 60_000;
 
 interface RestoreStarterParts extends ControlParts {
@@ -43,7 +45,7 @@ interface RestoreStarterParts extends ControlParts {
 /** Checks the request for a volume's restore, and begins its operation. */
 export class RestoreStarter {
   readonly #parts: RestoreStarterParts;
-  #listed: { key: string; atMs: number; snapshots: readonly BackupSnapshot[] } | undefined;
+  #chosen: { key: string; atMs: number; set: RestoreSet } | undefined;
 
   constructor(parts: RestoreStarterParts) {
     this.#parts = parts;
@@ -55,70 +57,81 @@ export class RestoreStarter {
     if (!/^[\w.-]{0,128}$/.test(Stack)) throw invalid('invalid stack name');
     await proposer.barrier(context.signal);
     const target = { name, to, ownNodeId: ownNodeId() };
-    const { node, consequences } = planRestore(proposer.view, target);
-    const snapshots = await this.#snapshots(node, request, context.signal);
-    const note = missingBackupNote(proposer.view, volumeRow(proposer.view, name), node.id);
-    const loadSteps = (id: string): string => manualLoadSteps(proposer.view, name, id);
-    const snapshot = findSnapshot(snapshots, { name, ref, content: 'files', note, loadSteps });
-    refuseDamagedNewest(proposer.view, { name, ref }, snapshot, snapshots);
-    // A host path may be on another disk than the volumes.
-    if (!isHostPath(name)) await this.#checkSpace(node, name, snapshot, context.signal);
+    const { node } = planRestore(proposer.view, target);
+    const set = await this.#choose(node, request, context.signal);
+    const [{ snapshot, snapshots }, ...others] = set;
+    const names = set.map((one) => one.name);
+    const plans = names.map((one) => planMember(proposer.view, names, one, node));
+    for (const one of set) {
+      refuseDamagedNewest(proposer.view, { name: one.name, ref }, one.snapshot, one.snapshots);
+      // A host path may be on another disk than the volumes.
+      if (!isHostPath(one.name))
+        await this.#checkSpace(node, one.name, one.snapshot, context.signal);
+    }
     const id = request.DryRun ? '' : newSetId();
     if (!request.DryRun) {
       await submitChange(this.#parts, context, (view) => {
-        const plan = planRestore(view, { ...target, to: node.id });
         const startedAtMs = clusterNowMs(view, wallMs());
-        const missedRuns = runsAfter(view, name, snapshot.timeMs);
-        const { timeMs: atMs, sizeBytes } = snapshot;
-        const restored = newBackupSuccess({ snapshot: snapshot.id, atMs, sizeBytes });
-        return {
-          reason: reasonWith('volume restore', `${name} from snapshot ${snapshot.id.slice(0, 8)}`),
-          reads: readVolume(view, name),
-          claims: [],
-          ops: restoreOps(view, plan, {
+        const opsOf = ({ name: one, snapshot: from }: SetMember): readonly Op[] => {
+          const { timeMs: atMs, sizeBytes } = from;
+          return restoreOps(view, planMember(view, names, one, node), {
             id,
-            snapshot: snapshot.id,
+            snapshot: from.id,
             startedAtMs,
             stack: Stack,
-            missedRuns,
-            restored,
-          }),
+            missedRuns: runsAfter(view, one, atMs),
+            restored: newBackupSuccess({ snapshot: from.id, atMs, sizeBytes }),
+          });
+        };
+        const what = `${names.join(', ')} from snapshot ${snapshot.id.slice(0, 8)}`;
+        return {
+          reason: reasonWith('volume restore', what),
+          reads: names.flatMap((one) => readVolume(view, one)),
+          claims: [],
+          ops: set.flatMap(opsOf),
           result: undefined,
         };
       });
     }
     const warn = ref === '' || ref === 'latest' ? newestWarning : shrinkWarning;
     const warning = warn(name, snapshots, snapshot);
+    const notes = set.flatMap((one) =>
+      missedJobNotes(proposer.view, one.name, one.snapshot.timeMs),
+    );
+    const consequences = new Set([...plans.flatMap((plan) => plan.consequences), ...notes]);
     return {
       Name: name,
       Node: nodeName(node),
       Snapshot: snapshotView(snapshot),
-      Consequences: [
-        ...consequences,
-        ...missedJobNotes(proposer.view, name, snapshot.timeMs),
-        ...(warning === undefined ? [] : [`WARNING: ${warning}.`]),
-      ],
+      With: others.map((one) => ({ Name: one.name, Snapshot: one.snapshot.id })),
+      Consequences: [...consequences, ...(warning === undefined ? [] : [`WARNING: ${warning}.`])],
       KeepsReplaced: keepsReplaced(proposer.view, name, node),
       OperationID: id,
     };
   }
 
   /** The destination lists, which shows that it can read the repository before anything changes. */
-  async #snapshots(
-    node: NodeRow,
-    { Name, Snapshot, DryRun }: RestoreRequest,
-    signal: AbortSignal,
-  ): Promise<readonly BackupSnapshot[]> {
-    const key = `${node.id}/${Name}`;
+  async #choose(node: NodeRow, request: RestoreRequest, signal: AbortSignal): Promise<RestoreSet> {
+    const { Name: name, Snapshot: ref, Alone: isAlone = false, DryRun } = request;
+    const { view } = this.#parts.proposer;
+    const key = `${node.id}/${isAlone}/${name}`;
     const atMs = this.#parts.wallMs();
-    const last = this.#listed;
-    this.#listed = undefined;
+    const last = this.#chosen;
+    this.#chosen = undefined;
     const isRecent = last?.key === key && Math.abs(atMs - last.atMs) < listingKeepMs;
-    if (isRecent && !DryRun && last.snapshots.some(({ id }) => id === Snapshot))
-      return last.snapshots;
-    const snapshots = await this.#parts.list(node, Name, signal);
-    if (DryRun) this.#listed = { key, atMs, snapshots };
-    return snapshots;
+    if (isRecent && !DryRun && last.set[0].snapshot.id === ref) return last.set;
+    const note = missingBackupNote(view, volumeRow(view, name), node.id);
+    const loadSteps = (id: string): string => manualLoadSteps(view, name, id);
+    const set = await chooseSet(view, {
+      name,
+      nodeId: node.id,
+      isAlone,
+      isLatest: ref === '' || ref === 'latest',
+      list: (one) => this.#parts.list(node, one, signal),
+      find: (all) => findSnapshot(all, { name, ref, content: 'files', note, loadSteps }),
+    });
+    if (DryRun) this.#chosen = { key, atMs, set };
+    return set;
   }
 
   /** A snapshot that is too large may have sparse files, which only a search on the node finds. */

@@ -19,7 +19,6 @@ import { cleanPath, isHostPath } from '../../volumes/rules/policy.ts';
 import { slotsUsing, volumeGroup, volumeRow } from '../../volumes/rules/users.ts';
 import { createOp } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
-import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isExtraDump } from '../rules/backup-method.ts';
 import type { StoreView } from '../../store/view.ts';
 import { snapshotText } from '../volumes/shrunk-snapshot.ts';
@@ -40,6 +39,8 @@ export interface RestoreTarget {
   readonly to: string;
   /** Gets a volume of which no node has a copy, unless `to` is given. */
   readonly ownNodeId: string;
+  /** The volumes that the same operation restores. */
+  readonly together?: readonly string[];
 }
 
 /** Where a snapshot would go, and what that would do. */
@@ -53,7 +54,7 @@ export interface RestorePlan {
 
 /** @throws ShoalError `failedPrecondition` with the way out, `invalidArgument`, `conflict`, `notFound` */
 export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan {
-  const { name } = target;
+  const { name, together = [name] } = target;
   if (!isHostPath(name)) checkVolumeName(name);
   const row = volumeRow(view, name);
   checkRestorable(view, name);
@@ -64,14 +65,14 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   const services = [...new Set(slots.map(({ service }) => service.current.spec.name))].join(', ');
   const holders = row ? [row.home.nodeId] : copiesOf(view, name).map((copy) => copy.node.id);
   const isInPlace = holders.length === 1 && holders[0] === node.id;
-  if (isHostPath(name)) return planPath(view, { name, node, isInPlace });
+  if (isHostPath(name)) return planPath(view, { name, node, isInPlace }, together);
   if (row && !(isInPlace && pairReportOf(node, row)?.isServing)) refuseIfPairSurvives(view, row);
   const consequences = isInPlace
     ? [
         `The content of volume ${name} on ${nodeName(node)} is replaced. ${keptText}`,
         ...(services === '' ? [] : [`The tasks of ${services} stop for a moment.`]),
       ]
-    : recoveryConsequences(view, row, { name, node });
+    : recoveryConsequences(view, { name, node }, together);
   if (isPairLost(view, row))
     consequences.push(
       'The standby is given up. What is left of its two copies is kept as diverged.',
@@ -89,7 +90,11 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
 }
 
 /** The node has the last word, because it reports only the paths that have been a home. */
-function planPath(view: StoreView, plan: Omit<RestorePlan, 'consequences'>): RestorePlan {
+function planPath(
+  view: StoreView,
+  plan: Omit<RestorePlan, 'consequences'>,
+  together: readonly string[],
+): RestorePlan {
   const { name, node, isInPlace } = plan;
   const to = nodeName(node);
   if (name !== cleanPath(name)) throw invalid(`give the host path as ${cleanPath(name)}`);
@@ -99,7 +104,7 @@ function planPath(view: StoreView, plan: Omit<RestorePlan, 'consequences'>): Res
     );
   const consequences = [
     `The files are written to ${name} on ${to}, unless it has any. If a disk belongs there, mount it first.`,
-    ...(isInPlace ? [] : recoveryConsequences(view, volumeRow(view, name), plan)),
+    ...(isInPlace ? [] : recoveryConsequences(view, plan, together)),
   ];
   return { ...plan, consequences };
 }
@@ -138,9 +143,10 @@ function destination(view: StoreView, { name, to, ownNodeId }: RestoreTarget): N
 
 function recoveryConsequences(
   view: StoreView,
-  row: VolumeRow | undefined,
   { name, node }: Pick<RestorePlan, 'name' | 'node'>,
+  together: readonly string[],
 ): string[] {
+  const row = volumeRow(view, name);
   const to = nodeName(node);
   const lines = [`Node ${to} becomes the home of volume ${name}.`];
   const copy = copyOn(node, name);
@@ -173,7 +179,7 @@ function recoveryConsequences(
       ...(isReporting(homeNode(view, row)) ? [] : [keepOffText(from)]),
     );
   }
-  const others = volumeGroup(view, row).filter(({ id }) => id !== name);
+  const others = volumeGroup(view, row).filter(({ id }) => !together.includes(id));
   if (others.length > 0) {
     const names = others.map(({ id }) => id).join(', ');
     lines.push(`Its services wait until you have also recovered ${names} to ${to}.`);

@@ -1,4 +1,5 @@
 import type { Log } from '../../../common/ports/log.ts';
+import { nextReplacedId } from '../../../common/pure/backups/replaced-content.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
@@ -10,7 +11,7 @@ import { activeOperation } from '../../volumes/rules/changes.ts';
 import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import { clusterRestore } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { OperationRunner } from '../../volumes/operation.ts';
+import type { OperationRun, OperationRunner } from '../../volumes/operation.ts';
 import { NodeJobs, type NodeJobParts } from '../repository/node-jobs.ts';
 import { snapshotsBefore, snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
@@ -56,7 +57,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
         isImport || replacedId !== '' || source?.id
           ? new NodeJobs(parts, node)
           : NodeJobs.ofVolume(parts, node, source?.name ?? row.id),
-      job: restoreJob(view, row, row.operation ?? run.operation),
+      job: { ...restoreJob(view, row, row.operation ?? run.operation), keepAs: keptAs(run, row) },
     }));
     const step = async (
       verb: 'stage' | 'swap',
@@ -87,6 +88,12 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
       throw error;
     }
   };
+}
+
+/** The contents that one restore replaces share an id, by which an undo finds them all. */
+function keptAs({ operation, volumes }: OperationRun, { home }: VolumeRow): string {
+  const isShared = volumes.length > 1 && !operation.source && home.nodeId === operation.toNodeId;
+  return isShared ? nextReplacedId([], operation.startedAtMs) : '';
 }
 
 export function restoreJob(

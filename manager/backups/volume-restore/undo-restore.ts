@@ -10,6 +10,9 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { checkAnswered, checkUnchanged } from '../../volumes/api/checks.ts';
 import { checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
+import { planMember } from './restore-set.ts';
+import { isHostPath } from '../../volumes/rules/policy.ts';
+import { volumeGroup, volumeRow } from '../../volumes/rules/users.ts';
 import { surveyVolume } from '../../volumes/api/survey.ts';
 import type { StoreView } from '../../store/view.ts';
 import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
@@ -21,7 +24,7 @@ import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
 export async function undoRestore(
   parts: ControlParts,
   context: RequestContext,
-  { Name: name, ID: wanted, DryRun: isDryRun }: UndoRequest,
+  { Name: name, ID: wanted, DryRun: isDryRun, Alone }: UndoRequest,
 ): Promise<UndoResponse> {
   checkVolumeName(name);
   const survey = await surveyVolume(parts, { name, measure: isDryRun }, context.signal);
@@ -30,8 +33,7 @@ export async function undoRestore(
     throw refused(
       `volume ${name} has no home: choose a copy with "shoal volume adopt ${shellQuote(name)} NODE"`,
     );
-  const target = { name, to: '', ownNodeId: '' };
-  const { consequences } = planRestore(parts.proposer.view, target);
+  const { node } = planRestore(parts.proposer.view, { name, to: '', ownNodeId: '' });
   checkAnswered(survey, Home);
   const kept = Copies.find(({ State }) => State === 'home')?.Replaced ?? [];
   // The latest restore may have run on an earlier home.
@@ -42,32 +44,53 @@ export async function undoRestore(
   const Content = kept.find(({ ID }) => ID === chosen);
   if (Content === undefined) throw notAtHome(parts.proposer.view, survey.volume, chosen);
   const timeMs = parseRfc3339(Content.Time ?? '') ?? Infinity;
-  const Consequences = [
-    ...consequences,
-    ...rollbackNotes(parts.proposer.view, name, Content.ID),
-    ...missedJobNotes(parts.proposer.view, name, timeMs),
-  ];
+  const With = Alone ? [] : await replacedWith(parts, name, Content.ID, context.signal);
+  const names = [name, ...With];
+  const notes = names.flatMap((one) => [
+    ...planMember(parts.proposer.view, names, one, node).consequences,
+    ...rollbackNotes(parts.proposer.view, one, Content.ID),
+    ...missedJobNotes(parts.proposer.view, one, timeMs),
+  ]);
   const id = isDryRun ? '' : parts.newSetId();
   if (!isDryRun)
     await submitChange(parts, context, (view) => {
       checkUnchanged(view, survey);
-      const fields = {
-        id,
-        snapshot: '',
-        replacedId: Content.ID,
-        startedAtMs: nowMsOf(parts),
-        missedRuns: runsAfter(view, name, timeMs),
-      };
+      const fields = { id, snapshot: '', replacedId: Content.ID, startedAtMs: nowMsOf(parts) };
+      const what = `${names.join(', ')} from its replaced content ${Content.ID}`;
       return {
-        reason: reasonWith('volume restore', `${name} from its replaced content ${Content.ID}`),
-        reads: readVolume(view, name),
+        reason: reasonWith('volume restore', what),
+        reads: names.flatMap((one) => readVolume(view, one)),
         claims: [],
-        ops: restoreOps(view, planRestore(view, target), fields),
+        ops: names.flatMap((one) =>
+          restoreOps(view, planMember(view, names, one, node), {
+            ...fields,
+            missedRuns: runsAfter(view, one, timeMs),
+          }),
+        ),
         result: undefined,
       };
     });
   const Others = kept.filter((one) => one !== Content);
-  return { Node: Home.Node, Content, Others, Consequences, OperationID: id };
+  const Consequences = [...new Set(notes)];
+  return { Node: Home.Node, Content, Others, With, Consequences, OperationID: id };
+}
+
+/** The other volumes of its services whose content the same restore has replaced. */
+async function replacedWith(
+  parts: ControlParts,
+  name: string,
+  id: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const row = volumeRow(parts.proposer.view, name);
+  const names = [];
+  for (const other of row ? volumeGroup(parts.proposer.view, row) : []) {
+    if (other.id === name || isHostPath(other.id)) continue;
+    const { volume } = await surveyVolume(parts, { name: other.id, measure: false }, signal);
+    const home = volume.Copies.find(({ State }) => State === 'home');
+    if (home?.Replaced?.some(({ ID }) => ID === id)) names.push(other.id);
+  }
+  return names;
 }
 
 function notAtHome(

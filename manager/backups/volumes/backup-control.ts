@@ -7,7 +7,12 @@ import type {
 import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { isLocalId } from '../../../common/pure/backups/kept-id.ts';
-import { newSnapshotPathJob, type SnapshotPathJob } from '../../../proto/gen/backups.ts';
+import {
+  newSnapshotPathJob,
+  type BackupSnapshot,
+  type SnapshotPathJob,
+} from '../../../proto/gen/backups.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import { newBackupRepository, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
 import type {
   BackupRepositoryInfo,
@@ -23,6 +28,8 @@ import { isSnapshotDamaged } from '../rules/backup-checks.ts';
 import { restoredBackup } from '../rules/backup-coverage.ts';
 import { backupRepository, retentionInForce, storedBackups } from '../rules/backups.ts';
 import { backupMethod, isExtraDump } from '../rules/backup-method.ts';
+import { backupSetOf, joinsUnasked, withinLimit } from '../rules/backup-sets.ts';
+import { wholeSnapshots } from '../rules/snapshot-sets.ts';
 import { whyReadOnly } from '../rules/location-owner.ts';
 import { cleanPath, describeVolume } from '../../volumes/rules/policy.ts';
 import { formatRetention } from '../rules/retention.ts';
@@ -167,7 +174,13 @@ export class BackupControl implements VolumeBackupApi {
       const state = { ...stored.state, requested: stored.state.requested + 1 };
       const reason = reasonWith('backup requested', name);
       const ops = [stored.put(state)];
-      return { reason, reads: [stored.read], claims: [], ops, result: backupStatus(state) };
+      const [own = [], ...others] = backupSetOf(view, name);
+      const With = withinLimit([own, ...others.filter((other) => joinsUnasked(view, other))])
+        .flat()
+        .map(({ volume }) => volume.id)
+        .filter((other) => other !== name && ownsVolume(view, context.scope, other));
+      const result = { ...backupStatus(state), With };
+      return { reason, reads: [stored.read], claims: [], ops, result };
     });
   }
 
@@ -199,8 +212,15 @@ export class BackupControl implements VolumeBackupApi {
       (one) => scope === undefined || (row !== undefined && isSnapshotOf(row, one)),
     );
     const newest = all.findLast((one) => !isExtraDump(one));
+    const ofPartners = new Map<string, readonly BackupSnapshot[] | undefined>();
+    for (const other of newest?.partners ?? []) {
+      const listing = listSnapshots(this.#parts, { node, name: other }, signal);
+      ofPartners.set(other, await orUndefined(listing, signal));
+    }
+    const whole = new Set(wholeSnapshots(all, (other) => ofPartners.get(other)));
     return all.map((one) => ({
       ...snapshotView(one),
+      Incomplete: !whole.has(one) || undefined,
       Extra: isExtraDump(one) || undefined,
       Damaged: isSnapshotDamaged(volumeRow(this.#view, name)?.backups, one.id) || undefined,
       Warning: one === newest ? newestWarning(name, all, one) : undefined,

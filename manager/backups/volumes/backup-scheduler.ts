@@ -26,7 +26,11 @@ import {
   type Taken,
   nextDueMs,
 } from '../rules/backups.ts';
-import { activeOperation, begunOperation } from '../../volumes/rules/changes.ts';
+import {
+  activeOperation,
+  begunOperation,
+  volumesOfOperation,
+} from '../../volumes/rules/changes.ts';
 import { formatRetention } from '../rules/retention.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { runJobs, watchTables } from '../../leader/jobs.ts';
@@ -39,15 +43,15 @@ import type { VolumeKeeperParts } from '../../volumes/volume-keeper.ts';
 import { CheckScheduler } from '../repository/check-scheduler.ts';
 import { backUpCluster, type ClusterBackupParts } from '../cluster/cluster-backup.ts';
 import { LeaderWriter, type Write } from '../../leader/leader-writer.ts';
-import { VolumeBackups, wasInterrupted } from './volume-backups.ts';
+import { VolumeBackups } from './volume-backups.ts';
 import { storedError } from '../rules/command-output.ts';
-import { standbyGroup } from '../../standby/rules/pairs.ts';
-import { readsStandby, type Batch } from './standby-backups.ts';
+import { backupSetOf, joinsUnasked, withinLimit, type Group } from '../rules/backup-sets.ts';
+import { wasInterrupted } from './backup-passes.ts';
+import { SetMeeting, type Seat } from './set-meeting.ts';
 import { deadlines } from '../../deadlines.ts';
 import { onVolumes, rulingOn } from '../../operations/ruling.ts';
-import { backupMethod } from '../rules/backup-method.ts';
 
-/** Backups that the leader runs at once. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
+/** The leader begins no set while it backs up this many volumes. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
 const maxVolumeBackups = 3;
 
 /** The longest sleep, so that a step of the wall clock delays no backup for long. */
@@ -74,20 +78,21 @@ export interface BackupSchedulerParts
 interface Target extends WantedSchedule {
   readonly name: string;
   readonly volume: VolumeRow | undefined;
-  readonly coverage?: Coverage;
-  readonly batch?: Batch;
 }
+
+type ByTarget = ReadonlyMap<string, Taken>;
+type Take = (signal: AbortSignal) => Promise<ByTarget>;
 
 /** Starts the backups that are due or that users have asked for, and stores their results, during one leader term. */
 export class BackupScheduler {
   /** The runner of `operationBackup`. */
-  readonly runner: OperationRunner = (run, signal) => this.#volumes.runOperation(run, signal);
+  readonly runner: OperationRunner = (run, signal) => this.#volumes.runner(run, signal);
   readonly #parts: BackupSchedulerParts;
   readonly #writer: LeaderWriter;
   readonly #volumes: VolumeBackups;
   readonly #checks: CheckScheduler;
   readonly #changed = new Wakeup();
-  readonly #running = new Map<string, Target>();
+  readonly #running = new Map<string, Coverage | undefined>();
 
   constructor(parts: BackupSchedulerParts, term: number) {
     this.#parts = parts;
@@ -102,7 +107,7 @@ export class BackupScheduler {
       writer: this.#writer,
       checks: this.#checks,
       volumesChanged: this.#changed,
-      newOperationId: parts.newSetId,
+      newId: parts.newSetId,
     });
   }
 
@@ -138,7 +143,6 @@ export class BackupScheduler {
           ...volumeSchedule(this.#view, one),
           name: one.volume.id,
           volume: one.volume,
-          coverage: one,
         }))
         .filter((one) => one.schedule !== '' || one.isOptedOut || one.volume.backups !== undefined),
     ];
@@ -163,47 +167,71 @@ export class BackupScheduler {
     for (const { target, atMs } of waiting) {
       if (atMs > this.#writer.nowMs) return atMs;
       if (this.#running.has(target.name)) continue;
-      const isBegun = activeOperation(target.volume)?.kind === VolumeOperationKind.operationBackup;
-      const busy = [...this.#running.keys()].filter((name) => !this.#isWaiting(name));
-      // The state does not queue behind the volumes, whose snapshots need it.
-      if (!isBegun && target.volume && busy.length >= maxVolumeBackups) continue;
-      if (!isBegun && this.#meetsRunning(target)) continue;
-      const due = waiting.flatMap((one) => (one.atMs > this.#writer.nowMs ? [] : one.target));
-      for (const member of this.#batchOf(target, due)) {
-        this.#running.set(member.name, member);
-        group.spawn('backup', async (signal) => {
-          await this.#attempt(member, signal);
-          this.#running.delete(member.name);
-          this.#changed.notify();
-        });
+      if (target.volume === undefined) {
+        // The state does not queue behind the volumes, whose snapshots need it.
+        const take = async (signal: AbortSignal): Promise<ByTarget> =>
+          new Map([[clusterTarget, await this.#takeCluster(signal)]]);
+        this.#start(group, [undefined], take);
+        continue;
       }
+      const due = waiting.flatMap((one) => (one.atMs > this.#writer.nowMs ? [] : one.target.name));
+      this.#startSet(group, this.#setOf(target.volume, new Set(due)));
     }
     return Infinity;
+  }
+
+  /** The groups that start now with a volume that is due. None if it has to wait for other backups. */
+  #setOf(volume: VolumeRow, due: ReadonlySet<string>): readonly Group[] {
+    const view = this.#view;
+    const begun = activeOperation(volume);
+    if (begun?.kind === VolumeOperationKind.operationBackup) {
+      const rows = volumesOfOperation(view, begun.id);
+      return [backupCoverage(view).filter((one) => rows.includes(one.volume))];
+    }
+    const busy = [...this.#running.keys()].filter((name) => !this.#isWaiting(name));
+    if (busy.length >= maxVolumeBackups) return [];
+    const isFree = (one: Coverage): boolean =>
+      !this.#running.has(one.volume.id) && !this.#meetsRunning(one);
+    const [own = [], ...others] = backupSetOf(view, volume.id);
+    if (!own.every(isFree)) return [];
+    const { failures = 0, requested = 0, served = 0 } = volume.backups ?? {};
+    const isRetry = failures > 0 && requested <= served;
+    const joins = (other: Group): boolean =>
+      other.some((one) => due.has(one.volume.id)) || (!isRetry && joinsUnasked(view, other));
+    return withinLimit([own, ...others.filter((other) => other.every(isFree) && joins(other))]);
+  }
+
+  #startSet(jobs: TaskGroup, groups: readonly Group[]): void {
+    if (groups.length === 0) return;
+    const meeting = new SetMeeting(this.#parts.newSetId(), this.#parts.clock);
+    const seats = new Map<Group, Seat>(groups.map((members) => [members, meeting.seat()]));
+    for (const [members, seat] of seats)
+      this.#start(jobs, members, async (signal) => {
+        using _ = seat;
+        const volumes = members.map(({ volume }) => volume);
+        return await this.#volumes.take(volumes, seat, signal);
+      });
+  }
+
+  /** @param members undefined stands for the cluster */
+  #start(jobs: TaskGroup, members: readonly (Coverage | undefined)[], take: Take): void {
+    const names = members.map((one) => one?.volume.id ?? clusterTarget);
+    for (const [index, name] of names.entries()) this.#running.set(name, members[index]);
+    jobs.spawn('backup', async (signal) => {
+      await this.#attempt(names, take, signal);
+      for (const name of names) this.#running.delete(name);
+      this.#changed.notify();
+    });
   }
 
   #isWaiting(name: string): boolean {
     return Boolean(activeOperation(volumeRow(this.#view, name))?.waitingSinceMs);
   }
 
-  #meetsRunning({ coverage: own }: Target): boolean {
+  #meetsRunning(own: Coverage): boolean {
     return this.#running
-      .values()
-      .some(
-        ({ name, coverage }) =>
-          own && coverage && interfere(own, coverage) && !this.#isWaiting(name),
-      );
-  }
-
-  /** The target, and the other due volumes of its services that the standby reads at the same instant. */
-  #batchOf(target: Target, due: readonly Target[]): readonly Target[] {
-    const view = this.#view;
-    if (target.volume === undefined || !readsStandby(view, target.volume)) return [target];
-    const tied = standbyGroup(view, target.volume).filter((row) => readsStandby(view, row));
-    const members = due.filter(
-      ({ name }) => !this.#running.has(name) && tied.some(({ id }) => id === name),
-    );
-    const batch = { batchId: this.#parts.newSetId(), batchSize: members.length };
-    return members.map((member) => ({ ...member, batch }));
+      .entries()
+      .some(([name, other]) => other && interfere(own, other) && !this.#isWaiting(name));
   }
 
   #startMs({ name, volume }: Target): number {
@@ -223,13 +251,13 @@ export class BackupScheduler {
     return Math.max(atMs, nextMs);
   }
 
-  /** True while the volume has another operation. The backup waits for releases and jobs later, as an operation of its own. */
+  /** True while a volume of its group has another operation. The backup waits for releases and jobs later, as an operation of its own. */
   #hasToWait(name: string): boolean {
     const view = this.#view;
-    const row = volumeRow(this.#view, name);
-    if (!begunOperation(row) && backupMethod(view, name).mode !== 'stop') return false;
-
-    return rulingOn(view, onVolumes(view, 'backup', [name]), this.#writer.nowMs).awaited.some(
+    const [group = []] = backupSetOf(view, name);
+    if (!group.some(({ volume, mode }) => begunOperation(volume) || mode === 'stop')) return false;
+    const names = group.map(({ volume }) => volume.id);
+    return rulingOn(view, onVolumes(view, 'backup', names), this.#writer.nowMs).awaited.some(
       ({ volumes }) => volumes,
     );
   }
@@ -244,19 +272,32 @@ export class BackupScheduler {
     );
   }
 
-  async #attempt(target: Target, signal: AbortSignal): Promise<void> {
-    const { name, volume } = target;
-    const served = storedBackups(this.#view, name)?.state.requested ?? 0;
+  async #attempt(names: readonly string[], take: Take, signal: AbortSignal): Promise<void> {
+    const volumes = names.flatMap((name) => volumeRow(this.#view, name) ?? []);
+    const served = names.map((name) => storedBackups(this.#view, name)?.state.requested ?? 0);
     const location = backupRepository(this.#view)?.spec.location;
-    const wasCancelled = watchCancel(this.#view, name);
-    const taken = await this.#take(target, signal);
-    const result = isShoalError(taken) ? taken.message : taken;
+    const cancels = names.map((name) => watchCancel(this.#view, name));
+    const all = await this.#take(names, take, signal);
     // A snapshot at the former location must not count for the new one.
     if (backupRepository(this.#view)?.spec.location !== location) return;
+    if (isShoalError(all) && volumes.some((one) => wasInterrupted(this.#view, one))) return;
+    const isCancelled =
+      isShoalError(all) && cancels.some((wasCancelled) => wasCancelled(this.#view));
+    for (const [index, name] of names.entries()) {
+      const taken = isShoalError(all) ? all : all.get(name);
+      if (taken)
+        await this.#record({ name, served: served[index] ?? 0, isCancelled }, taken, signal);
+    }
+  }
+
+  async #record(
+    { name, served, isCancelled }: { name: string; served: number; isCancelled: boolean },
+    taken: Taken | ShoalError,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const result = isShoalError(taken) ? taken.message : taken;
     const hasFailed = typeof result === 'string';
-    if (hasFailed && volume !== undefined && wasInterrupted(this.#view, volume)) return;
     const attempt: Attempt = { served, result, endedAtMs: this.#writer.nowMs };
-    const isCancelled = hasFailed && wasCancelled(this.#view);
     const change = (state: BackupState): BackupState | undefined => {
       // The write is repeated if its outcome is unknown.
       if ([state.failedAtMs, state.success?.atMs].includes(attempt.endedAtMs))
@@ -273,20 +314,18 @@ export class BackupScheduler {
     await this.#update({ name, action: isCancelled ? 'backup schedule' : action }, change, signal);
   }
 
-  async #take({ name, volume, batch }: Target, signal: AbortSignal): Promise<Taken | ShoalError> {
+  async #take(
+    names: readonly string[],
+    take: Take,
+    signal: AbortSignal,
+  ): Promise<ByTarget | ShoalError> {
     const { clock, log } = this.#parts;
     const error = (): Error => new ShoalError('timeout', 'the backup did not end within a day');
     try {
-      return await withDeadline(
-        { clock, durationMs: deadlines.backupRunMs, signal, error },
-        (inner) =>
-          volume === undefined
-            ? this.#takeCluster(inner)
-            : this.#volumes.take(volume, batch, inner),
-      );
+      return await withDeadline({ clock, durationMs: deadlines.backupRunMs, signal, error }, take);
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;
-      log.at('warn', 'a backup failed', { name, error: cause });
+      log.at('warn', 'a backup failed', { name: names.join(', '), error: cause });
       return cause;
     }
   }

@@ -4,10 +4,10 @@ import { TaskGroup } from '../../../common/run/task-group.ts';
 import { newResticRepository, type CheckpointJob } from '../../../proto/gen/backups.ts';
 import type { Checkpoint } from '../../../proto/gen/objects.ts';
 import {
+  arrival,
   asOutcome,
   readResult,
   NodeBackupClient,
-  readJob,
 } from '../../backups/repository/node-client.ts';
 import type { NodeJobParts } from '../../backups/repository/node-jobs.ts';
 import { naming } from '../../leader/node-step.ts';
@@ -64,9 +64,4 @@ export async function takeCheckpoint(
     return { ...volume, sizeBytes: copy.sizeBytes, unsaved };
   });
   return { volumes, pausedMs };
-}
-
-async function arrival(stream: ByteStream): Promise<void> {
-  if ((await readJob(stream))?.length !== 1)
-    throw new ShoalError('internal', 'the job ended early');
 }

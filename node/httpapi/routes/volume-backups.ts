@@ -84,11 +84,17 @@ function readRestore(fields: JsonFields<keyof RestoreRequest>): RestoreRequest {
     Name: fields.text('Name'),
     Snapshot: fields.text('Snapshot'),
     To: fields.text('To'),
+    Alone: fields.flag('Alone'),
     Stack: fields.text('Stack'),
     DryRun: fields.flag('DryRun'),
   };
 }
 
 function readUndo(fields: JsonFields<keyof UndoRequest>): UndoRequest {
-  return { Name: fields.text('Name'), ID: fields.text('ID'), DryRun: fields.flag('DryRun') };
+  return {
+    Name: fields.text('Name'),
+    ID: fields.text('ID'),
+    Alone: fields.flag('Alone'),
+    DryRun: fields.flag('DryRun'),
+  };
 }

@@ -184,7 +184,16 @@ export class BackupsRig extends HomesRig {
     if (!backgroundSteps.has(step)) this.steps.push(`${step}@${nodeId}`);
     if (step !== 'prune') this.jobs.push({ step, nodeId, repository, running, ...job.value });
     let isRead = false;
+    // A job that shares its pause waits for an answer at each of three points.
+    let points = job.value.sharesPause && !this.reported.stopReason ? 3 : 0;
+    let answer;
     const read = async () => {
+      await answer?.promise;
+      if (points > 0) {
+        points -= 1;
+        answer = Promise.withResolvers();
+        return Uint8Array.of(0);
+      }
       if (isRead) return undefined;
       isRead = true;
       await this.hooks[step]?.(signal);
@@ -193,15 +202,16 @@ export class BackupsRig extends HomesRig {
     };
     return {
       read,
-      write: async () => undefined,
+      write: async () => answer?.resolve(),
       end: () => undefined,
       [Symbol.dispose]: () => undefined,
     };
   }
 
   #result(nodeId, { location, password }, { kind, value }) {
-    if (kind === 'housekeeping') return { isAppendOnly: this.isAppendOnly };
     const stored = this.repositories.get(location) ?? { password, snapshots: [] };
+    if (kind === 'housekeeping')
+      return { isAppendOnly: this.isAppendOnly, snapshots: stored.snapshots };
     if (stored.password !== password) throw new ShoalError('permissionDenied', 'wrong password');
     if (kind === 'check' || kind === 'backUp') this.repositories.set(location, stored);
     if (kind === 'readData') return { suspectFiles: stored.corruptFiles ?? [] };
@@ -216,6 +226,8 @@ export class BackupsRig extends HomesRig {
       timeMs: this.clock.wallMs(),
       hostname: nodeId,
       series: value.series,
+      set: value.set ?? '',
+      partners: value.partners ?? [],
       fileName: value.pass === BackupPass.passCommand ? 'dump' : '',
     });
     stored.snapshots.push(snapshot);

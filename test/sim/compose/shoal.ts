@@ -35,6 +35,7 @@ const options = Object.fromEntries([
   ['projectName', { type: 'string', short: 'p' }],
   ['wait', { type: 'boolean' }],
   ['cancel', { type: 'boolean' }],
+  ['alone', { type: 'boolean' }],
   ...['prune', 'volumes', 'rm', 'overwrite', 'detach', 'checkpoint', 'data', 'undo', 'now'].map(
     (name) => [name, { type: 'boolean' }],
   ),

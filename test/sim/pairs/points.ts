@@ -92,6 +92,7 @@ export function withPoints(points: Points): PlantedParts {
         files: watched(backupPorts.files, { stage: () => 'stage', swap: () => 'swap' }),
         shadows: override(backupPorts.shadows, {
           open: async (...args) => {
+            await points.pass(`copy ${args[0].name}`, args[1]);
             const copy = await backupPorts.shadows.open(...args);
             const { update, keep } = watched(copy, {
               update: () => 'live copy',

@@ -40,13 +40,13 @@ export function renderSnapshots(
 ): string {
   return renderList(
     ['ID', 'Time', 'Node', 'Size', 'Content', 'Damaged'],
-    snapshots.map(({ ID, Time, Node, Size, Content, Damaged }) => [
+    snapshots.map(({ ID, Time, Node, Size, Content, Damaged, Incomplete }) => [
       shortSnapshot(ID),
       timeWithAge(Time, nowMs),
       Node,
       humanBytes(Size),
       Content,
-      Damaged === true ? 'yes' : '-',
+      Damaged === true ? 'yes' : Incomplete === true ? 'incomplete set' : '-',
     ]),
     format,
   );

@@ -56,7 +56,6 @@ test.each([
 ])('the backups of %j hold %s, and %s', async (options, data, uploads) => {
   const rig = await deployed(options);
   await rig.backUp('data');
-  await rig.backUp('uploads');
   expect([await contents(rig, 'data'), await contents(rig, 'uploads')]).toEqual([data, uploads]);
 });
 
@@ -72,7 +71,9 @@ describe('an extra dump', () => {
     const rig = await deployed({ keep: '1' });
     await rig.backUp();
     const seriesOf = (...steps) =>
-      rig.jobs.filter(({ step }) => steps.includes(step)).map(({ series }) => series);
+      rig.jobs
+        .filter(({ step, name }) => steps.includes(step) && name === 'data')
+        .map(({ series }) => series);
     expect(new Set(seriesOf('forget')).size).toBe(2);
     expect(seriesOf('forget')).toEqual(seriesOf('command', 'pause'));
     const output = await rig.backups.dump(admin, { name: 'data', ref: '' }, admin.signal);
@@ -98,7 +99,7 @@ describe('an extra dump', () => {
 
 test.each([
   ['/data', 'files'],
-  ['/data,/uploads', ''],
+  ['/data,/uploads', 'files'],
 ])('a failed dump of %s is a failure, and leaves "%s"', async (replaces, stored) => {
   const rig = await deployed({ replaces, keep: '1' });
   rig.hooks.command = () => Promise.reject(new ShoalError('failedPrecondition', 'exit 1'));
@@ -129,7 +130,7 @@ test('uploads for which 0.4.0 stored a dump count as not backed up, until a minu
   expect([...volumeSamples(rig.view)].map(({ labels }) => labels.volume)).not.toContain('uploads');
   rig.takeSteps();
   await rig.pass(600_000);
-  expect([rig.takeSteps(), await risks()]).toEqual([['pause@n2'], []]);
+  expect([rig.takeSteps(), await risks()]).toEqual([['command@n2', 'pause@n2'], []]);
 });
 
 test('a dump does not run while the backup of another volume pauses its container', async () => {

@@ -118,7 +118,8 @@ describe('a schedule', () => {
   });
 
   test('runs three backups at a time', async () => {
-    const rig = await setUp(hourly, { mounts: ['va', 'vb', 'vc', 'vd'] });
+    const rig = await setUp(hourly);
+    for (const name of ['va', 'vb', 'vc']) await rig.deploy(hourly, { name, mounts: [name] });
     rig.hooks.pause = (signal) => rig.clock.sleep(minuteMs, signal);
     await rig.pass(hourMs);
     expect(rig.takeSteps()).toHaveLength(3);

@@ -8,7 +8,7 @@ import {
   nextKernelFindings,
   standbyFindings,
 } from '../../../../manager/reports/problems/standbys.ts';
-import { readsStandby } from '../../../../manager/backups/volumes/standby-backups.ts';
+import { whyNotOnStandby } from '../../../../manager/backups/volumes/standby-backups.ts';
 import {
   pickTarget,
   readyStandby,
@@ -83,7 +83,7 @@ function setUp(fields = { check: undefined }) {
 test('only an admin lets a pair of 0.4.0 take over, until it is verified', async () => {
   const { rig, clock, disks, lead, ask, move, problems } = setUp();
   const uses = () => [
-    readsStandby(rig.view, rig.volume()),
+    whyNotOnStandby(rig.view, rig.volume()) === undefined,
     readyStandby(rig.view, [rig.volume()])?.id === 'n2',
     pickTarget(rig.view, [rig.volume()], []).id === 'n2',
   ];
@@ -158,7 +158,7 @@ test('a difference keeps both copies until an admin has chosen', async () => {
   await clock.advance(120_000);
   expect(check()).toMatchObject({ isTrusted: false, isDifferent: true, comparedBytes: blockAt });
   expect(problems()).toMatch(/^standby-differs[^\n]*promote data n1[^\n]*promote data n2[^\n]*$/);
-  expect(readsStandby(rig.view, rig.volume())).toBe(false);
+  expect(whyNotOnStandby(rig.view, rig.volume())).toBeDefined();
   expect(whyStandbyNeeded(rig.view, [rig.volume()])).toBeDefined();
   expect(() => rig.sync()).toThrow('differ');
   await expect(move('admin')).rejects.toThrow('differ');

@@ -1,0 +1,61 @@
+// Which volumes are backed up together. A group is the volumes that the same tasks write to, and a set is the groups of one moment.
+import { linkedGroups } from '../../../common/pure/linked-groups.ts';
+import { stackOf } from '../../stacks/rules/stack.ts';
+import { isReporting } from '../../store/node-status.ts';
+import type { StoreView } from '../../store/view.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
+import { backupCoverage, type Coverage } from './backup-coverage.ts';
+
+/** Each volume of a set has its own restic at the same time. Further groups form another set. */
+const setVolumesMax = 12;
+
+export type Group = readonly Coverage[];
+
+/** The volume's group, and then the other groups of its stack that have its schedule. Empty if the volume has no home. */
+export function backupSetOf(view: StoreView, name: string): readonly Group[] {
+  const all = backupCoverage(view);
+  const own = all.find(({ volume }) => volume.id === name);
+  if (own === undefined) return [];
+  // A user may ask for the backup of a service whose volumes the schedule leaves out.
+  const covered = all.filter((one) => isCovered(one) || one.exclusion === own.exclusion);
+  const groups = linkedGroups(covered, ({ writers, volume }) =>
+    writers.map((slot) => `${slot} ${volume.home.nodeId}`),
+  );
+  const stacks = new Set(isCovered(own) ? stacksOf(own) : []);
+  const isMate = (one: Coverage): boolean =>
+    isCovered(one) &&
+    one.schedule === own.schedule &&
+    // Without a schedule, only the user decides which data is worth its upload.
+    (one.schedule !== '' || one.volume.backups?.success !== undefined) &&
+    stacksOf(one).some((stack) => stacks.has(stack));
+  return [
+    ...groups.filter((group) => group.includes(own)),
+    ...groups.filter((group) => !group.includes(own) && group.some(isMate)),
+  ];
+}
+
+/** True if the group can take part in a set although its own backup is not due. Tasks stop only for their own backups. */
+export function joinsUnasked(view: StoreView, group: Group): boolean {
+  return group.every(
+    ({ volume, mode }) =>
+      mode !== 'stop' &&
+      !volume.backups?.failures &&
+      activeOperation(volume) === undefined &&
+      isReporting(homeNode(view, volume)),
+  );
+}
+
+/** The first groups, as far as one set holds them. */
+export function withinLimit(groups: readonly Group[]): readonly Group[] {
+  let count = 0;
+  return groups.filter((group, index) => (count += group.length) <= setVolumesMax || index === 0);
+}
+
+function isCovered({ schedule, exclusion }: Coverage): boolean {
+  return schedule !== '' || exclusion === undefined;
+}
+
+function stacksOf({ services }: Coverage): readonly string[] {
+  return services.flatMap(({ current }) => stackOf(current.spec) || []);
+}
