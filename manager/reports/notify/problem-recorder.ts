@@ -30,7 +30,7 @@ type ProblemRecorderParts = LeaderWriterParts & ProblemSource;
 export class ProblemRecorder {
   readonly #parts: ProblemRecorderParts;
   readonly #writer: LeaderWriter;
-  /** The problems whose change the last list was the first to show, with the time of that list. */
+  /** The changes of the last list, by their key in `changesOf`, with the time of the first list that showed each. */
   #changedAtMs: ReadonlyMap<string, number> = new Map();
   /** The causes with which those problems began. A later cause may tell of later events. */
   #firstCauses: ReadonlyMap<string, string> = new Map();
@@ -81,7 +81,10 @@ export class ProblemRecorder {
   }
 }
 
-/** For each problem that has begun or ended, the operation that records this, given when the change was first seen. */
+/**
+ * For each problem that has begun or ended, the operation that records this, given when the change was first seen.
+ * A beginning has the problem's id as its key and an end the record's, so that neither inherits the other's time.
+ */
 function changesOf(
   view: StoreView,
   problems: readonly Problem[],
@@ -93,7 +96,7 @@ function changesOf(
   const listed = new Set(problems.map(({ ID }) => ID));
   const changes = new Map<string, (seenAtMs: number) => Op>();
   for (const { id, record } of open.filter((row) => !listed.has(row.record.problemId)))
-    changes.set(record.problemId, (seenAtMs) => {
+    changes.set(id, (seenAtMs) => {
       const value = { ...record, endedAtMs: Math.max(seenAtMs, record.atMs + 1) };
       return putOp({ ...homeOf.incidentRecord, key: id }, { kind: 'incidentRecord', value });
     });

@@ -118,6 +118,24 @@ test('a problem begins and ends once across leaders, and a glimpse of one is lef
   });
 });
 
+test('an end or a return right after the last change has its own time', async () => {
+  const rig = new IncidentsRig();
+  let problems = [];
+  const { pass } = lead(rig, () => problems);
+  await pass(60);
+  for (let round = 0; round < 4; round += 1) {
+    const Since = new Date(rig.fixture.wallMs).toISOString();
+    problems = round % 2 === 0 ? [{ ...problem('service-down', 'web', 'drained'), Since }] : [];
+    await pass(20);
+  }
+  expect(lines(rig.entries())).toEqual([
+    '00:01:00 problem service-down of service web began: drained',
+    '00:01:25 problem service-down of service web ended',
+    '00:01:40 problem service-down of service web began: drained',
+    '00:02:05 problem service-down of service web ended',
+  ]);
+});
+
 test("a stack token reads no incident from before its stack's purge", async () => {
   const rig = new IncidentsRig();
   const scope = { stacks: ['shop'], grants: [] };
