@@ -1,5 +1,6 @@
 import { shortList, counted } from '../../../../common/pure/text/phrases.ts';
 import { JobRunState, TaskState } from '../../../../proto/gen/objects.ts';
+import { isDrainMove } from '../../../orchestrator/move/drain-order.ts';
 import { Freshness } from '../../../orchestrator/slot/freshness.ts';
 import {
   isOccupied,
@@ -34,6 +35,7 @@ import {
   endedByItself,
   hasCrashed,
   hasHealthCheck,
+  isKnownToWork,
   isServing,
   isWorking,
   lacksEngine,
@@ -133,11 +135,14 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   const slots = slotsOf(tasks).filter(
     (slot) => holdsReplica(slot) && !slot.tasks.some((task) => isParked(view, task)),
   );
-  // After a rollback, the task that serves may be older than one that failed.
-  const heads = slots.flatMap(
-    (slot) =>
-      slot.tasks.findLast((task) => isWanted(task) && isFresh(task)) ?? slot.tasks.slice(-1),
-  );
+  // The task that serves may be older than one that failed before a rollback, or than its replacement in a drain.
+  const heads = slots.flatMap((slot) => {
+    const current = slot.tasks.filter((task) => isWanted(task) && isFresh(task));
+    const draining = current.find(
+      (task) => isDrainMove(task) && isKnownToWork(view, task, watch.nowMs),
+    );
+    return draining ?? current.at(-1) ?? slot.tasks.slice(-1);
+  });
   const stale = tasks.filter((task) => isWanted(task) && !isFresh(task));
   // A version that was rolled back may be tried again. Its earlier tasks say nothing about that,
   // and nor does a task that a running update has stopped itself.

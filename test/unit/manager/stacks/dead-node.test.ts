@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { NodeState } from '../../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const more = { volumes: { data: { name: 'shop_data' } } };
@@ -30,6 +31,17 @@ test('a release says that it waits for an unchanged service on a dead node', asy
   expect((await rig.finish(started)).State).toBe('succeeded');
   const { Plan } = await rig.rollBack({ PlanOnly: true });
   expect(Plan.Warnings).toContainEqual({ Message: 'shop returns to release 1' });
+});
+
+test('an unchanged service is ready while its tasks serve on drained nodes', async () => {
+  const rig = new ReleasesRig();
+  const services = { web: { deploy: { replicas: 2 } } };
+  await rig.deploy(services);
+  for (const { id } of rig.view.nodes()) rig.nodeSpec(id, { availability: NodeAvailability.drain });
+  rig.run(10_000);
+  const tasks = rig.view.tasksOfService(rig.named('web').id);
+  expect([rig.running().length, tasks.length]).toEqual([2, 4]);
+  expect((await rig.start(services)).Plan).toMatchObject({ Unchanged: true, Warnings: [] });
 });
 
 test('a failed release names the dead node on which an earlier task may still run', async () => {
