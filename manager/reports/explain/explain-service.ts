@@ -1,6 +1,7 @@
 import { shortList, counted } from '../../../common/pure/text/phrases.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { JobRunState, NodeState, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { ServiceExplanation, WaitingTasks } from '../../../proto/http/explanation.ts';
 import { Freshness } from '../../orchestrator/slot/freshness.ts';
 import { isWanted, slotsOf, type Slot } from '../../orchestrator/slot/slot.ts';
@@ -10,7 +11,7 @@ import { nodeName } from '../../specs/nodes/names.ts';
 import { latestRun } from '../../specs/services/job.ts';
 import { taskName } from '../../specs/tasks/task-name.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { replicasOf } from '../../store/replicas.ts';
+import { isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -32,6 +33,7 @@ import {
   isFinishedOneShot,
   serviceCondition,
 } from '../../stacks/release/rules/current-condition.ts';
+import { shortName, stackOf } from '../../stacks/rules/stack.ts';
 import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import { nodeList, pathWarning } from '../../specs/nodes/path-warning.ts';
 import { unreachedNodes } from '../../specs/nodes/paths.ts';
@@ -75,14 +77,18 @@ export function explainService(
     isPaused || hasFailed || endpointError !== '' || groups.some(({ Blocked }) => Blocked);
   const isConverged = isDone && !isUpdating && groups.length === 0;
   const State = isBlocked ? 'blocked' : isConverged ? 'converged' : 'converging';
-  const { name } = service.current.spec;
+  const { spec } = service.current;
+  const { name } = spec;
   const omitted = groups.length - maxExplainGroups;
   const hasRolledBack = updateState === UpdateState.rollbackCompleted;
   return {
     ID: service.id,
     Name: name,
     State,
-    Summary: `${name} ${State === 'converged' ? 'has' : 'is'} ${State}: ${text}`,
+    Summary:
+      State === 'converged' && isStopped(spec)
+        ? stoppedText(spec)
+        : `${name} ${State === 'converged' ? 'has' : 'is'} ${State}: ${text}`,
     Notes: [
       isPaused || isUpdating || hasRolledBack ? message : '',
       endpointError,
@@ -95,6 +101,11 @@ export function explainService(
     ].filter(Boolean),
     Waiting: groups.slice(0, maxExplainGroups),
   };
+}
+
+function stoppedText(spec: ServiceSpec): string {
+  const stack = stackOf(spec);
+  return `${spec.name} is stopped: to start it, run "shoal compose -p ${stack} start ${shortName(stack, spec)}"`;
 }
 
 /** A global service has no choice of nodes. */

@@ -7,6 +7,7 @@ import { VerbLabel } from '../../../../common/pure/labels/labels.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { pendingSeed } from '../../../../manager/volumes/rules/file-trees.ts';
 import { serviceCondition } from '../../../../manager/stacks/release/rules/current-condition.ts';
+import { explainService } from '../../../../manager/reports/explain/explain-service.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { seedChange, uploadChange } from '../../../../manager/stacks/files/tree-changes.ts';
@@ -57,6 +58,16 @@ it.each([
   expect(routeFindings({ view: rig.view, nowMs: 0, failingRoutes })).toEqual([]);
   expect((await rig.deploy({ web: { deploy } })).State).toBe('succeeded');
   expect(rig.running()).toHaveLength(count);
+});
+
+it('explains that a service is stopped, and how to start it', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ db: {} });
+  mark(rig, 'db', VerbLabel.stopped);
+  expect(explainService(rig.view, rig.named('db'), rig.fixture.wallMs)).toMatchObject({
+    State: 'converged',
+    Summary: 'shop_db is stopped: to start it, run "shoal compose -p shop start db"',
+  });
 });
 
 it('looks up a marked tag once, also for a job with that image', async () => {
