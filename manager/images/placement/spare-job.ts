@@ -2,10 +2,11 @@ import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { mapInSteps } from '../../../common/pure/steps.ts';
 import { Slicer } from '../../../common/run/slicer.ts';
-import { TaskGroup } from '../../../common/run/task-group.ts';
+import type { TaskGroup } from '../../../common/run/task-group.ts';
+import type { Wakeup } from '../../../common/run/wakeup.ts';
 import type { FetchImageRequest } from '../../../proto/gen/images.ts';
 import { newPulledImage, newPulledImageStatus, Table } from '../../../proto/gen/objects.ts';
-import { catchUp, type Subscribe, wakeOn } from '../../leader/jobs.ts';
+import { catchUp, runJobs, type Subscribe, wakeOn } from '../../leader/jobs.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import { isReporting } from '../../store/node-status.ts';
@@ -73,7 +74,7 @@ export class SpareKeeper {
   readonly #standbyOutcomes = new Map<string, StandbyOutcome>();
   readonly #fetchingNodes = new Set<NodeId>();
   #isPulling = false;
-  /** When the next pass is due, even if the store does not change. */
+  /** When the next spare pass is due, even if the store does not change. */
   #dueMs = 0;
 
   constructor(parts: KeeperParts, term: number) {
@@ -84,16 +85,22 @@ export class SpareKeeper {
     this.#slicer = new Slicer(parts.clock);
   }
 
-  async run(outer: AbortSignal): Promise<void> {
-    const { proposer, clock, subscribe } = this.#parts;
-    await using group = new TaskGroup(outer);
-    const { signal } = group;
-    using wakeup = wakeOn(subscribe, watched);
+  async run(signal: AbortSignal): Promise<void> {
+    using wakeup = wakeOn(this.#parts.subscribe, watched);
     await catchUp(this.#parts, signal);
+    // A spare pass waits for silent nodes, and a stale `standbyImageError` would bar a takeover meanwhile.
+    await runJobs(signal, {
+      standbys: (_, group) => this.#keepStandbys(group, wakeup),
+      spares: (_, group) => this.#keepSpares(group, wakeup),
+    });
+  }
+
+  async #keepSpares(group: TaskGroup, wakeup: Wakeup): Promise<void> {
+    const { proposer, clock } = this.#parts;
+    const { signal } = group;
     for (const { id } of proposer.view.rows(Table.pulledImages)) this.#copiesOf(id);
     while (!signal.aborted) {
       this.#dueMs = clock.nowMs() + checkMs;
-      await this.#serveStandbys(group, () => wakeup.notify());
       // A pass that began during a pull may choose that pull again.
       const mayPull = !this.#isPulling;
       const plan = await this.#slicer.run(planSpares(proposer.view), signal);
@@ -116,14 +123,30 @@ export class SpareKeeper {
         await this.#writer.write((view) => this.#changes(view), signal);
       await clock.sleep(pauseMs + plan.size, signal);
       const durationMs = Math.max(0, Math.ceil(this.#dueMs - clock.nowMs()));
-      await (this.#copies.size === 0 && this.#standbyOutcomes.size === 0
+      await (this.#copies.size === 0
         ? wakeup.wait(signal)
         : wakeup.waitUpTo({ clock, durationMs, signal }));
     }
   }
 
-  /** Starts the standbys' fetches that are due, and stores the outcomes of the earlier ones. */
-  async #serveStandbys(group: TaskGroup, wake: () => void): Promise<void> {
+  /** @param spares is notified too, because a fetch changes the copies */
+  async #keepStandbys(group: TaskGroup, spares: Wakeup): Promise<void> {
+    const { clock, subscribe } = this.#parts;
+    const { signal } = group;
+    using wakeup = wakeOn(subscribe, watched);
+    while (!signal.aborted) {
+      const dueMs = await this.#serveStandbys(group, () => {
+        wakeup.notify();
+        spares.notify();
+      });
+      await clock.sleep(pauseMs, signal);
+      const durationMs = Math.max(0, Math.ceil(dueMs - clock.nowMs()));
+      await wakeup.waitUpTo({ clock, durationMs, signal });
+    }
+  }
+
+  /** Starts the standbys' fetches that are due, and stores the outcomes of the earlier ones. @returns when to run again */
+  async #serveStandbys(group: TaskGroup, wake: () => void): Promise<number> {
     const {
       proposer: { view },
       clock,
@@ -135,11 +158,12 @@ export class SpareKeeper {
     }));
     const all = new Map(groups.flatMap(({ needs }) => needs).map((need) => [need.key, need]));
     for (const key of outcomes.keys()) if (!all.has(key)) outcomes.delete(key);
+    let nextMs = clock.nowMs() + checkMs;
     for (const [key, need] of all) {
       if (this.#fetchingNodes.has(need.nodeId) || !isReporting(view.node(need.nodeId))) continue;
       const dueMs = outcomes.get(key)?.dueMs ?? 0;
       if (dueMs > clock.nowMs()) {
-        this.#dueMs = Math.min(this.#dueMs, dueMs);
+        nextMs = Math.min(nextMs, dueMs);
         continue;
       }
       this.#fetchingNodes.add(need.nodeId);
@@ -153,7 +177,7 @@ export class SpareKeeper {
     const writes = groups.flatMap(({ pairs, needs }) => this.#standbyChanges(view, pairs, needs));
     for (const write of writes) await this.#standbyWriter.submit(write, group.signal);
     // The next pass repeats a write that was refused.
-    if (writes.length > 0) wake();
+    return writes.length > 0 ? clock.nowMs() : nextMs;
   }
 
   #standbyChanges(
