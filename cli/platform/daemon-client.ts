@@ -329,7 +329,11 @@ function contentHeaders(body: Body): Readonly<Record<string, string | number>> {
 
 function refusalOf(text: string, response: IncomingMessage): DaemonError {
   const code = response.headers[errorCodeHeader]?.toString();
-  return new DaemonError(response.statusCode ?? 0, refusalText(text, response), code);
+  const message = refusalText(text, response);
+  // The daemon words these two refusals for Docker's client.
+  const advisesDocker = code === 'notInSwarm' || code === 'alreadyInSwarm';
+  const shown = advisesDocker ? message.replaceAll('"docker swarm ', '"shoal ') : message;
+  return new DaemonError(response.statusCode ?? 0, shown, code);
 }
 
 function refusalText(text: string, response: IncomingMessage): string {

@@ -53,6 +53,7 @@ function addDaemon(program: CliCommand): void {
   program
     .command('daemon')
     .description('run this machine as a node')
+    .addHelpText('after', '\nRun "shoal daemon --help" on the server for its options.')
     .helpOption(false)
     .allowUnknownOption()
     .allowExcessArguments()

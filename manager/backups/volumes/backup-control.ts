@@ -149,7 +149,7 @@ export class BackupControl implements VolumeBackupApi {
     await this.#parts.proposer.barrier(signal);
     const name = cleanPath(given);
     const volume = volumeRow(this.#view, name);
-    if (volume === undefined || !ownsVolume(this.#view, scope, name)) throw noHome(name);
+    if (volume === undefined || !ownsVolume(this.#view, scope, name)) throw noHome(name, scope);
     const keep = retentionInForce(this.#view, volume);
     const { mode, hasExtraDump } = backupMethod(this.#view, name);
     const { unsaved } = volume.backups?.success ?? { unsaved: '' };
@@ -170,7 +170,8 @@ export class BackupControl implements VolumeBackupApi {
       const readOnly = whyReadOnly(view);
       if (readOnly !== undefined) throw new ShoalError('failedPrecondition', readOnly);
       const stored = volumeRow(view, name) && storedBackups(view, name);
-      if (stored === undefined || !ownsVolume(view, context.scope, name)) throw noHome(name);
+      if (stored === undefined || !ownsVolume(view, context.scope, name))
+        throw noHome(name, context.scope);
       const state = { ...stored.state, requested: stored.state.requested + 1 };
       const reason = reasonWith('backup requested', name);
       const ops = [stored.put(state)];
@@ -305,9 +306,13 @@ export class BackupControl implements VolumeBackupApi {
   }
 }
 
-function noHome(name: string): ShoalError {
+/** A stack token gets the same text whether or not another stack has the volume. */
+function noHome(name: string, scope?: RequestContext['scope']): ShoalError {
+  const why = scope
+    ? "is not in this token's stacks, or has no home"
+    : 'has no home, so it has no backups';
   return new ShoalError(
     'notFound',
-    `${describeVolume(name)} has no home, so it has no backups: see "shoal volume ls" for its full name, and the label shoal.volumes`,
+    `${describeVolume(name)} ${why}: see "shoal volume ls" for its full name, and the label shoal.volumes`,
   );
 }
