@@ -136,6 +136,4 @@ export const deadlines = {
   restoreNodeMs: 300_000,
   /** The restored services start, counted from the last one that was let go. The restore then ends without them. */
   restoreStartStallMs: 300_000,
-  /** A database starts, with the pull of its image. The load of its dump then fails. */
-  dumpStartMs: 600_000,
 } as const;

@@ -101,6 +101,8 @@ export const deadlines = {
   backupStallMs: 900_000,
   /** A database opens a port. Its dump is then loaded anyway. */
   dumpListenMs: 120_000,
+  /** A temporary server shuts down. It is then killed, and its restore fails. */
+  offlineStopMs: 300_000,
   /** A swap claims the staged files of a restore. They are then deleted. */
   stagedRestoreMs: 1_800_000,
   /** The node measures what uses its disks. The measurement then fails. */

@@ -69,6 +69,7 @@ import type { PeerSockets } from './probes/port.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/port.ts';
 import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './dataplane/proxy-share.ts';
+import { offlinePreparer } from './offline-wiring.ts';
 import { newStandbys } from './standby-wiring.ts';
 import { HistoryRecorder } from './usage/history-recorder.ts';
 import { MemoryWatch } from './usage/memory-watch.ts';
@@ -238,6 +239,7 @@ function newServers(
     },
     pushedArchive: pushed?.archive,
     loadPushed: pushed?.load,
+    prepareOffline: offlinePreparer(parts, executor),
     tasks: () => tasksWithTrees(journal.content),
     inventoryChanged,
     node: () => executor().node,

@@ -1,5 +1,13 @@
 // Generated from proto/backups.proto by `npm run generate`: change that, not this.
 import {
+  type Assignment,
+  type FileData,
+  readAssignment,
+  readFileData,
+  writeAssignment,
+  writeFileData,
+} from './dispatcher.ts';
+import {
   type CheckpointCopy,
   type CheckpointVolume,
   type KeptData,
@@ -1463,7 +1471,7 @@ export interface RestoreVolumeJob {
   readonly onlyEmpty: boolean;
   /** Stages this `ReplacedContent` of the volume instead of a snapshot, and uses no repository. */
   readonly replacedId: string;
-  /** Stages an empty directory instead of the snapshot, for `LoadDumpJob`. */
+  /** Only 0.7.0 sends it, before a `LoadDumpJob`. The node ignores it, and so refuses the dump. */
   readonly asEmpty: boolean;
   /** If set, the node refuses unless it has mounted this pair. */
   readonly pairId: string;
@@ -1475,6 +1483,10 @@ export interface RestoreVolumeJob {
   readonly keepAs: string;
   /** The disk space that the copy of the checkpoint needs. With 0, the node measures it. */
   readonly sizeBytes: number;
+  /** For `stage`: how to load the snapshot if it is a dump. */
+  readonly load: DumpLoading | undefined;
+  /** Without `load`: why a dump cannot be loaded. */
+  readonly loadRefusal: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1497,6 +1509,8 @@ export function newRestoreVolumeJob(fields: Partial<RestoreVolumeJob> = {}): Res
     sourceName: fields.sourceName ?? '',
     keepAs: fields.keepAs ?? '',
     sizeBytes: fields.sizeBytes ?? 0,
+    load: fields.load,
+    loadRefusal: fields.loadRefusal ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1529,10 +1543,16 @@ export function writeRestoreVolumeJob(writer: Writer, value: RestoreVolumeJob): 
   if (value.sourceName !== '') writer.string(6570, value.sourceName);
   if (value.keepAs !== '') writer.string(6578, value.keepAs);
   if (value.sizeBytes !== 0) writer.uint64(6584, value.sizeBytes, 'RestoreVolumeJob.sizeBytes');
+  if (value.load !== undefined) {
+    const mark = writer.begin(7202);
+    writeDumpLoading(writer, value.load);
+    writer.finish(mark);
+  }
+  if (value.loadRefusal !== '') writer.string(7210, value.loadRefusal);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330, 820, 821, 822, 823];
+const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330, 820, 821, 822, 823, 900, 901];
 
 export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
   const value: Draft<RestoreVolumeJob> = {
@@ -1551,6 +1571,8 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
     sourceName: '',
     keepAs: '',
     sizeBytes: 0,
+    load: undefined,
+    loadRefusal: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1600,6 +1622,15 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
         break;
       case 6584:
         value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 7202: {
+        const outerEnd = reader.enter('load');
+        value.load = readDumpLoading(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7210:
+        value.loadRefusal = reader.string('loadRefusal');
         break;
       default:
         unknown = reader.skip(tag, restoreVolumeJobFields, unknown);
@@ -2285,12 +2316,11 @@ export function readLoadImageJob(reader: Reader): LoadImageJob {
   return value;
 }
 
-/** Waits until the task's server has started, and runs `sh -c command` in it with a backup command's output as its input. */
+/** Only 0.7.0 sends it, and the node refuses it. */
 export interface LoadDumpJob {
   readonly snapshot: string;
   readonly taskId: string;
   readonly command: string;
-  /** The wait after the server has opened its port. */
   readonly delayMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
@@ -2354,6 +2384,188 @@ export function readLoadDumpJob(reader: Reader): LoadDumpJob {
         break;
       default:
         unknown = reader.skip(tag, loadDumpJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The node starts the service's image on empty directories, and runs `sh -c command` in it with the dump as its input. */
+export interface DumpLoading {
+  /** It may be too large for a request, so the caller sends it as the stream's bytes instead. */
+  readonly service: OfflineService | undefined;
+  readonly command: string;
+  /** The names of the volumes to fill, by their path in the container. */
+  readonly paths: ReadonlyMap<string, string>;
+  /** The other volumes of `paths`, which the same job stages. */
+  readonly companions: readonly RestoreVolumeJob[];
+  /** The dump is that of `pg_dumpall`. */
+  readonly hasAllRoles: boolean;
+  readonly skipsInitScripts: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DumpLoading of `fields`, with defaults for the rest. */
+export function newDumpLoading(fields: Partial<DumpLoading> = {}): DumpLoading {
+  const value: DumpLoading = {
+    service: fields.service,
+    command: fields.command ?? '',
+    paths: fields.paths ?? noEntries,
+    companions: fields.companions ?? noItems,
+    hasAllRoles: fields.hasAllRoles ?? false,
+    skipsInitScripts: fields.skipsInitScripts ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDumpLoading(value: DumpLoading): Uint8Array {
+  const writer = new Writer();
+  writeDumpLoading(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDumpLoading(bytes: Uint8Array): DumpLoading {
+  return readDumpLoading(new Reader(bytes, 'DumpLoading'));
+}
+
+export function writeDumpLoading(writer: Writer, value: DumpLoading): void {
+  if (value.service !== undefined) {
+    const mark = writer.begin(10);
+    writeOfflineService(writer, value.service);
+    writer.finish(mark);
+  }
+  if (value.command !== '') writer.string(18, value.command);
+  writer.stringMap(26, value.paths);
+  for (const item of value.companions) {
+    const mark = writer.begin(34);
+    writeRestoreVolumeJob(writer, item);
+    writer.finish(mark);
+  }
+  if (value.hasAllRoles) writer.bool(40, value.hasAllRoles);
+  if (value.skipsInitScripts) writer.bool(48, value.skipsInitScripts);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const dumpLoadingFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readDumpLoading(reader: Reader): DumpLoading {
+  const value: Draft<DumpLoading> = {
+    service: undefined,
+    command: '',
+    paths: noEntries,
+    companions: noItems,
+    hasAllRoles: false,
+    skipsInitScripts: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('service');
+        value.service = readOfflineService(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18:
+        value.command = reader.string('command');
+        break;
+      case 26:
+        value.paths = reader.stringEntry('paths', value.paths);
+        break;
+      case 34: {
+        const outerEnd = reader.enter('companions');
+        value.companions = reader.added('companions', value.companions, readRestoreVolumeJob(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 40:
+        value.hasAllRoles = reader.bool('hasAllRoles');
+        break;
+      case 48:
+        value.skipsInitScripts = reader.bool('skipsInitScripts');
+        break;
+      default:
+        unknown = reader.skip(tag, dumpLoadingFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A service's image and settings, for a container without a network. The node stores nothing of it. */
+export interface OfflineService {
+  /** Its `task_id` names the container, and belongs to no task. */
+  readonly assignment: Assignment | undefined;
+  /** The secrets and configs. */
+  readonly files: readonly FileData[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A OfflineService of `fields`, with defaults for the rest. */
+export function newOfflineService(fields: Partial<OfflineService> = {}): OfflineService {
+  const value: OfflineService = {
+    assignment: fields.assignment,
+    files: fields.files ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeOfflineService(value: OfflineService): Uint8Array {
+  const writer = new Writer();
+  writeOfflineService(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeOfflineService(bytes: Uint8Array): OfflineService {
+  return readOfflineService(new Reader(bytes, 'OfflineService'));
+}
+
+export function writeOfflineService(writer: Writer, value: OfflineService): void {
+  if (value.assignment !== undefined) {
+    const mark = writer.begin(10);
+    writeAssignment(writer, value.assignment);
+    writer.finish(mark);
+  }
+  for (const item of value.files) {
+    const mark = writer.begin(18);
+    writeFileData(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const offlineServiceFields: readonly number[] = [1, 2];
+
+export function readOfflineService(reader: Reader): OfflineService {
+  const value: Draft<OfflineService> = {
+    assignment: undefined,
+    files: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('assignment');
+        value.assignment = readAssignment(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18: {
+        const outerEnd = reader.enter('files');
+        value.files = reader.added('files', value.files, readFileData(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, offlineServiceFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -6528,7 +6528,7 @@ export interface RestoredVolume {
   readonly operationId: string;
   /** Without `snapshot`: the repository could not be read, or has only snapshots of other data. */
   readonly hasOthers: boolean;
-  /** Present while a dump has yet to be loaded, also after the restore has ended. */
+  /** Only from 0.7.0: present while a dump has yet to be loaded, also after the restore has ended. */
   readonly load: DumpLoad | undefined;
   readonly isLoaded: boolean;
   /** When the snapshot was taken. */
@@ -6644,7 +6644,7 @@ export function readRestoredVolume(reader: Reader): RestoredVolume {
   return value;
 }
 
-/** Each attempt empties the volumes of a task with a restore operation, and then runs `shoal.backup.load` in the new task. */
+/** In 0.7.0, each attempt emptied the volumes of a task with a restore operation, and then ran `shoal.backup.load` in the new task. */
 export interface DumpLoad {
   /** Of the current attempt. Empty between attempts. */
   readonly operationId: string;

@@ -2,9 +2,11 @@ import { backupStream } from '../../common/ports/backup-stream.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { ByteStream, StreamHandler } from '../../common/ports/streams.ts';
 import { isShoalError, refused, ShoalError } from '../../common/pure/errors.ts';
+import { concatBytes } from '../../common/pure/text/bytes.ts';
 import {
   BackupPass,
   decodeBackupJob,
+  decodeOfflineService,
   encodeBackupResult,
   newBackupResult,
   type BackupJob,
@@ -13,7 +15,7 @@ import {
   type RestoreVolumeJob,
   type ResticRepository,
 } from '../../proto/gen/backups.ts';
-import { loadDump } from './dump-load.ts';
+import { OfflineContainers, type OfflineParts } from './offline-containers.ts';
 import { Housekeeper } from './housekeeper.ts';
 import { isCheckJob, runCheckJob, type CheckJob } from './check-jobs.ts';
 import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
@@ -39,16 +41,10 @@ import { piecesOf } from '../../proto/streams/join.ts';
 const engineRetryMs = 2000;
 const sweepMs = 300_000;
 /** The jobs that read a snapshot's data without holding its volume. A prune would make that data look lost. */
-const readers = new Set([
-  'dump',
-  'listFiles',
-  'exportSnapshot',
-  'testRestore',
-  'loadDump',
-  'loadImage',
-]);
+const readers = new Set(['dump', 'listFiles', 'exportSnapshot', 'testRestore', 'loadImage']);
 
-export interface BackupServerParts extends VolumeBackupParts, ImageJobParts {
+export interface BackupServerParts extends VolumeBackupParts, ImageJobParts, OfflineParts {
+  readonly engine: OfflineParts['engine'];
   readonly log: Log;
 }
 
@@ -62,6 +58,7 @@ export class BackupServer implements StreamHandler {
   readonly #backup: VolumeBackup;
   readonly #checkpoints: Checkpoints;
   readonly #standby: StandbyBackup;
+  readonly #offline: OfflineContainers;
   readonly #restore: VolumeRestore;
   readonly #archives: VolumeArchives;
 
@@ -72,7 +69,8 @@ export class BackupServer implements StreamHandler {
     this.#backup = new VolumeBackup(parts, this.#writers);
     this.#checkpoints = new Checkpoints({ ...parts, writers: this.#writers });
     this.#standby = new StandbyBackup(parts);
-    this.#restore = new VolumeRestore(parts);
+    this.#offline = new OfflineContainers(parts);
+    this.#restore = new VolumeRestore({ ...parts, offline: this.#offline });
     this.#archives = new VolumeArchives({ ...parts, writers: this.#writers });
   }
 
@@ -97,6 +95,7 @@ export class BackupServer implements StreamHandler {
   }
 
   async #removeLeftovers(signal: AbortSignal): Promise<void> {
+    await this.#withEngine(() => this.#offline.removeLeftovers(signal), signal);
     await this.#withEngine(() => this.#restore.removeLeftovers(signal), signal);
     await this.#withEngine(() => this.#archives.removeLeftovers(signal), signal);
     await this.#parts.clearScratch();
@@ -154,7 +153,7 @@ export class BackupServer implements StreamHandler {
       case 'housekeeping':
         return await this.#housekeeper.run(repository, access.location, job.value, signal);
       case 'stage':
-        return await this.#stage(repository, job.value, signal);
+        return await this.#stage(repository, await withService(job.value, stream), signal);
       case 'swap':
       case 'discard':
         await this.#restore[job.kind](job.value, signal);
@@ -193,7 +192,7 @@ export class BackupServer implements StreamHandler {
         this.#parts.copies.refresh();
         return undefined;
       case 'loadDump':
-        return await loadDump(this.#parts, repository, job.value, signal);
+        throw refused('the node loads no dump into a task: upgrade all managers');
       case 'loadImage':
         return await loadImage(this.#parts, repository, job.value, signal);
     }
@@ -209,6 +208,12 @@ export class BackupServer implements StreamHandler {
     await this.#restore.stageLocal(job, signal);
     return newBackupResult();
   }
+}
+
+async function withService(job: RestoreVolumeJob, stream: ByteStream): Promise<RestoreVolumeJob> {
+  if (job.load === undefined) return job;
+  const service = decodeOfflineService(concatBytes(await Array.fromAsync(piecesOf(stream))));
+  return { ...job, load: { ...job.load, service } };
 }
 
 function resultOf(snapshot: BackupSnapshot): BackupResult {

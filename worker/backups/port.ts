@@ -198,8 +198,8 @@ export interface StagedRestore {
 
 /** The file operations of backups and restores. A restore works in a directory beside the volume's. */
 export interface BackupFiles {
-  /** Creates an empty directory as the only entry of `target`. */
-  fillEmpty(target: string, root: RemappedRoot | undefined): Promise<void>;
+  /** Creates an empty directory as the only entry of `target`, and returns its path. */
+  fillEmpty(target: string, owner: RemappedRoot | undefined): Promise<string>;
   /** Measures the file system that holds the volume. */
   space(volume: HostVolume): Promise<PairSpace>;
   /** Gives each file whose ctime is at least `sinceMs` a new one, and returns false if it may have missed any. */

@@ -1,12 +1,20 @@
-import type { Clock } from '../../common/ports/clock.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
 import { lastingRefusal, refused, ShoalError } from '../../common/pure/errors.ts';
-import type { BackupSnapshot, RestoreVolumeJob } from '../../proto/gen/backups.ts';
+import type { BackupSnapshot, DumpLoading, RestoreVolumeJob } from '../../proto/gen/backups.ts';
 import { CopyState } from '../../proto/gen/objects.ts';
-import { isLiveAt, usedBy, type CopyRepair, type LocalCopies } from '../volumes/local-copies.ts';
+import {
+  isLiveAt,
+  usedBy,
+  type CopyRepair,
+  type Hold,
+  type LocalCopies,
+} from '../volumes/local-copies.ts';
 import { isHostPath } from '../volumes/users.ts';
 import type { BackupFiles, PathFiles, Repository, StoredSnapshot } from './port.ts';
 import { asTagValue, describeSnapshot, factOf, findSnapshot, validTag } from './snapshots.ts';
+import { refuseEmpty } from './dump-content.ts';
+import { isClash, loadDump, type DumpLoadParts } from './dump-load.ts';
+import { numericUser } from './offline-containers.ts';
 import { fillWithin, requirePair } from './pair-filling.ts';
 import { deadlines } from '../deadlines.ts';
 import type { ShadowCopies } from './shadow-port.ts';
@@ -14,12 +22,14 @@ import { noSnapshot } from './port.ts';
 import { replacedAtMs } from '../../common/pure/backups/replaced-content.ts';
 import { readKept } from './kept-data.ts';
 
-export interface VolumeRestoreParts {
+/** Writes a volume's new content as the only entry of `target`. */
+type Fill = (target: string, hold: Pick<Hold, 'signal' | 'report'>) => Promise<void>;
+
+export interface VolumeRestoreParts extends DumpLoadParts {
   readonly copies: LocalCopies;
   readonly files: BackupFiles;
   readonly paths: PathFiles;
   readonly shadows: ShadowCopies;
-  readonly clock: Clock;
 }
 
 /** Settles a swap that a crash has interrupted, before a task starts on the volume. */
@@ -43,46 +53,36 @@ export class VolumeRestore {
   async stage(
     repository: Repository,
     job: RestoreVolumeJob,
-    outer: AbortSignal,
+    signal: AbortSignal,
   ): Promise<BackupSnapshot> {
-    const { copies, files } = this.#parts;
-    if (isHostPath(job.name)) return await this.#stagePath(repository, job, outer);
     // An outdated request must not preempt anything.
-    await this.#target(job, outer);
-    const options = { activity: 'restoring', preempt: true };
-    return await copies.hold(job.name, options, outer, async ({ signal }) => {
-      const existing = await this.#target(job, signal);
-      if (existing !== undefined) await this.#checkReplaceable(existing, job, signal);
-      const foreign = await copies.foreignUser(job.name, signal);
-      if (foreign !== undefined) throw usedBy(job.name, foreign);
-      const staged = existing && (await files.staged(existing));
-      if (staged?.operationId === job.operationId)
-        return describeSnapshot(await readSnapshot(repository, staged.snapshotId, signal));
-      requireFreeId(existing, job);
-      const snapshot = await readSnapshot(repository, job.snapshot, signal);
-      if (existing !== undefined) await files.discard(existing);
-      if (!job.asEmpty) await this.#checkFits(snapshot, signal);
-      const sizeBytes = await repository.restoredBytes(describeSnapshot(snapshot), signal);
-      using _ =
-        existing?.pairId === undefined
-          ? await copies.claim('the snapshot', sizeBytes, signal)
-          : undefined;
-      const volume = existing ?? (await this.#create(job, signal));
-      // A swap marks a stale copy as incoming, so the mark says nothing after an earlier attempt.
-      const replacesPartial =
-        job.recover && staged === undefined && volume.record?.state === CopyState.copyIncoming;
-      const { operationId, keepAs } = job;
-      const restore = { operationId, snapshotId: snapshot.id, replacesPartial, keepAs };
-      const wrote = copies.count(job.name, sizeBytes);
-      await files.stage(volume, restore, (target) =>
-        job.asEmpty
-          ? this.#fillEmpty(target, signal)
-          : fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
-              repository.restore(snapshot.id, target, inner, { wrote }),
-            ),
+    const existing = isHostPath(job.name) ? undefined : await this.#target(job, signal);
+    const staged = existing && (await this.#parts.files.staged(existing));
+    const wanted = staged?.operationId === job.operationId ? staged.snapshotId : job.snapshot;
+    const stored = await readSnapshot(repository, wanted, signal);
+    const snapshot = describeSnapshot(stored);
+    const { load } = job;
+    if (snapshot.fileName === '' || load === undefined) {
+      await this.#checkFits(stored, job, signal);
+      const sizeBytes = await repository.restoredBytes(snapshot, signal);
+      await this.#stageWith(
+        job,
+        { snapshot: { ...snapshot, sizeBytes }, signal },
+        (target, hold) => {
+          const wrote = this.#parts.copies.count(job.name, sizeBytes);
+          return repository.restore(snapshot.id, target, hold.signal, { wrote });
+        },
       );
-      return describeSnapshot(snapshot);
-    });
+      return snapshot;
+    }
+    try {
+      await this.#stageDump(repository, { job, load, snapshot }, signal);
+    } catch (error) {
+      if (load.skipsInitScripts || !isClash(error)) throw error;
+      const bare = { ...load, skipsInitScripts: true };
+      await this.#stageDump(repository, { job, load: bare, snapshot }, signal);
+    }
+    return snapshot;
   }
 
   /** Like `stage`, for a checkpoint or for the content that an earlier restore has replaced. */
@@ -189,30 +189,77 @@ export class VolumeRestore {
     await files.stage(volume, { ...job, snapshotId: noSnapshot }, fill);
   }
 
-  #stagePath(
+  /** Stages the companions within the job's own volume, so that they are complete once that is. */
+  async #stageDump(
     repository: Repository,
+    { job, load, snapshot }: { job: RestoreVolumeJob; load: DumpLoading; snapshot: BackupSnapshot },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { copies, files } = this.#parts;
+    const root = (await copies.remappedRoot(signal)) ?? { uid: 0, gid: 0 };
+    const { uid = 0, gid = 0 } = numericUser(load.service?.assignment?.spec?.container?.user) ?? {};
+    const owner = { uid: root.uid + uid, gid: root.gid + gid };
+    const directories = new Map<string, string>();
+    const stageAll = (
+      one: RestoreVolumeJob,
+      rest: readonly RestoreVolumeJob[],
+      outer: AbortSignal,
+    ): Promise<void> =>
+      this.#stageWith(one, { snapshot, signal: outer }, async (target, hold) => {
+        directories.set(one.name, await files.fillEmpty(target, owner));
+        const [next, ...others] = rest;
+        if (next !== undefined) {
+          await this.discard(next, hold.signal);
+          return await stageAll(next, others, hold.signal);
+        }
+        hold.report({ text: 'loading the dump', totalBytes: snapshot.sizeBytes });
+        const read = (inner: AbortSignal): AsyncIterable<Uint8Array> =>
+          refuseEmpty(repository.dump(snapshot.id, snapshot.fileName, inner), hold);
+        await loadDump(this.#parts, { load, directories, read }, hold.signal);
+      });
+    await stageAll(job, load.companions, signal);
+  }
+
+  /** Does nothing if the operation has staged the volume already. */
+  #stageWith(
     job: RestoreVolumeJob,
-    outer: AbortSignal,
-  ): Promise<BackupSnapshot> {
-    const { copies, paths } = this.#parts;
-    return copies.hold(
-      job.name,
-      { activity: 'restoring', preempt: true },
-      outer,
-      async ({ signal }) => {
-        const stored = await readSnapshot(repository, job.snapshot, signal);
-        if (!job.asEmpty) await this.#checkFits(stored, signal);
-        const snapshot = describeSnapshot(stored);
-        const sizeBytes = await repository.restoredBytes(snapshot, signal);
-        const wrote = copies.count(job.name, sizeBytes);
-        const fill = (target: string): Promise<void> =>
-          job.asEmpty
-            ? this.#fillEmpty(target, signal)
-            : repository.restore(snapshot.id, target, signal, { wrote });
-        await paths.stage(job, sizeBytes, fill, signal);
-        return snapshot;
-      },
-    );
+    {
+      snapshot: { id, sizeBytes },
+      signal: outer,
+    }: { snapshot: BackupSnapshot; signal: AbortSignal },
+    fill: Fill,
+  ): Promise<void> {
+    const { copies, files, paths } = this.#parts;
+    return copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
+      const { signal } = hold;
+      if (isHostPath(job.name))
+        return await paths.stage(job, sizeBytes, (target) => fill(target, hold), signal);
+      const existing = await this.#target(job, signal);
+      if (existing !== undefined) await this.#checkReplaceable(existing, job, signal);
+      const foreign = await copies.foreignUser(job.name, signal);
+      if (foreign !== undefined) throw usedBy(job.name, foreign);
+      const staged = existing && (await files.staged(existing));
+      if (staged?.operationId === job.operationId) return;
+      requireFreeId(existing, job);
+      if (existing !== undefined) await files.discard(existing);
+      using _ =
+        existing?.pairId === undefined
+          ? await copies.claim('the snapshot', sizeBytes, signal)
+          : undefined;
+      const volume = existing ?? (await this.#create(job, signal));
+      // A swap marks a stale copy as incoming, so the mark says nothing after an earlier attempt.
+      const replacesPartial =
+        job.recover && staged === undefined && volume.record?.state === CopyState.copyIncoming;
+      const { operationId, keepAs } = job;
+      await files.stage(
+        volume,
+        { operationId, snapshotId: id, replacesPartial, keepAs },
+        (target) =>
+          fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
+            fill(target, { ...hold, signal: inner }),
+          ),
+      );
+    });
   }
 
   #placePath(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
@@ -277,17 +324,17 @@ export class VolumeRestore {
     );
   }
 
-  async #fillEmpty(target: string, signal: AbortSignal): Promise<void> {
-    const { copies, files } = this.#parts;
-    await files.fillEmpty(target, await copies.remappedRoot(signal));
-  }
-
-  async #checkFits(snapshot: StoredSnapshot, signal: AbortSignal): Promise<void> {
+  async #checkFits(
+    snapshot: StoredSnapshot,
+    job: RestoreVolumeJob,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { id, fileName } = describeSnapshot(snapshot);
     const short = id.slice(0, 8);
     if (fileName !== '')
       throw refused(
-        `snapshot ${short} holds the output of a backup command, not the volume's files: get it with restic dump ${short} ${fileName}, and load it into the service`,
+        job.loadRefusal ||
+          `snapshot ${short} is a dump: upgrade all managers, and restore it again`,
       );
     const { idMapping } = await this.#parts.copies.host.storage(signal);
     if (factOf(snapshot, 'ids') !== asTagValue(idMapping))

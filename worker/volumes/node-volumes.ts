@@ -55,6 +55,7 @@ export interface NodeVolumesParts extends VolumePorts {
   readonly cluster: TreeManager;
   readonly pushedArchive: BackupServerParts['pushedArchive'];
   readonly loadPushed: BackupServerParts['loadPushed'];
+  readonly prepareOffline: BackupServerParts['prepareOffline'];
   readonly pull: VolumeServerParts['pull'];
   readonly tasks: NodeTreesParts['tasks'];
   readonly clock: Clock;

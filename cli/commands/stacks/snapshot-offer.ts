@@ -101,7 +101,7 @@ export class SnapshotOffer {
     return new Set([...filled, ...this.#chosen.map(({ Name }) => Name)]);
   }
 
-  /** Loading a dump needs the running service, so its volume starts empty even with `--restore`. */
+  /** Loading a dump needs the service's spec and image, so its volume starts empty even with `--restore`. */
   dumpQuestions(): readonly PlanQuestion[] {
     return this.#offers
       .filter((offer) => !isRestorable(offer))
@@ -337,15 +337,13 @@ function offerOf(volume: Candidate, all: readonly VolumeSnapshot[]): Offer | und
   return snapshot && { ...volume, snapshot };
 }
 
-/** A dump needs the running service. */
+/** A dump needs the deployed service. */
 function isRestorable({ snapshot }: Offer): boolean {
   return snapshot.Content === 'files';
 }
 
 function remedy({ Name, Held, snapshot }: Offer): string {
   const id = shortSnapshot(snapshot.ID);
-  if (snapshot.Content === 'command')
-    return `load the output of "shoal volume dump ${shellQuote(Name)} ${id}" into the service`;
   if (Held)
     return `run "shoal volume recover ${shellQuote(Name)} --to NODE --from backup --snapshot ${id}"`;
   const first = Name.startsWith('/') ? 'stop its services, move the directory away and ' : '';

@@ -119,47 +119,31 @@ export function databaseOfDump(command: string): string | undefined {
   return dumpPrograms.find(([, program]) => program.test(command))?.[0];
 }
 
-const postgresUser = `-U \${POSTGRES_USER:-postgres}`;
-/** Reads the output of `pg_dumpall`. */
-export const postgresLoad: string = `psql ${postgresUser} postgres`;
+/** Shell text for the value of the first of these variables that is set, or whose `_FILE` is. */
+function settingOf(names: readonly string[], fallback: string): string {
+  const first = (suffix: string, last: string): string =>
+    names.reduceRight((rest, name) => `\${${name}${suffix}:-${rest}}`, last);
+  return `"${first('', `$(cat "${first('_FILE', '')}" 2>/dev/null || echo ${fallback})`)}"`;
+}
 
-/** What reads the output of each dump program in an official image. The first match counts. */
+/** MariaDB's image writes the password of its health check into the new data directory, so that account must outlast the dump's. MySQL skips these comments. */
+const keepHealthCheck = `{ echo "/*M!100400 CREATE TEMPORARY TABLE mysql.kept SELECT * FROM mysql.global_priv WHERE User = 'healthcheck' */;"; cat; echo '/*M!100400 REPLACE mysql.global_priv SELECT * FROM mysql.kept */;'; }`;
+
+/** What reads the output of each dump program in an official image, if that names its databases. */
 const loadPrograms: readonly (readonly [dump: RegExp, load: string])[] = [
-  [/\bpg_dumpall\b/, postgresLoad],
-  [/\bpg_dump\b.*\s(?:-F\s*|--format[= ])[ct]/, `pg_restore ${postgresUser} -d DATABASE`],
-  [/\bpg_dump\b/, `psql ${postgresUser} DATABASE`],
-  [/\bmysql[dp]ump\b/, 'mysql -uroot --password="$MYSQL_ROOT_PASSWORD"'],
+  [/\bpg_dumpall\b/, `psql -U ${settingOf(['POSTGRES_USER'], 'postgres')} postgres`],
   [
-    /\bmariadb-dump\b/,
-    'mariadb -uroot --password="${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}"',
+    /\b(?:mysqldump|mariadb-dump)\b.*\s(?:-[AB]|--(?:all-)?databases)\b/,
+    `${keepHealthCheck} | MYSQL_PWD=${settingOf(['MARIADB_ROOT_PASSWORD', 'MYSQL_ROOT_PASSWORD'], '')} "$(command -v mariadb || echo mysql)" -uroot`,
   ],
-  [/\bmongodump\b.*--gzip/, 'mongorestore --archive --gzip'],
-  [/\bmongodump\b/, 'mongorestore --archive'],
 ];
 
-/** These programs continue after an error unless they get the option. The clients of MySQL stop by themselves. */
-const stopOptions: Readonly<Record<string, string>> = {
-  psql: '-v ON_ERROR_STOP=1',
-  pg_restore: '--exit-on-error',
-  mongorestore: '--stopOnError',
-  sqlite3: '-bail',
-};
-
-/** `pg_dumpall` creates every role, and with `--clean` drops it first. Both fail for the role that loads the dump. */
-const keepRoles = String.raw`sed -E "1,/^.connect /s/^(CREATE|DROP) ROLE .*/DO \$\$BEGIN & EXCEPTION WHEN duplicate_object OR object_in_use THEN END\$\$;/"`;
-
-/**
- * A shell command that loads the output of `dump` from standard input, and stops at the first error. Undefined if it is unknown.
- * @param own the service's load command, or empty
- */
-export function strictLoad(dump: string, own: string): string | undefined {
-  const usual = dump.includes('|') ? undefined : loadPrograms.find(([one]) => one.test(dump))?.[1];
-  const load = (own || usual)?.replace(
-    /(?<=^|[\s/])(?:psql|pg_restore|mongorestore|sqlite3)(?=\s|$)/,
-    (program) => `${program} ${stopOptions[program] ?? ''}`,
-  );
-  if (load === undefined || !/\bpg_dumpall\b/.test(dump)) return load;
-  return load.replace(/[^|;&\s][^|;&]*\bpsql\b|\bpsql\b/, (stage) => `${keepRoles} | ${stage}`);
+/** The shell command that loads the output of the command `dump` from standard input. Undefined if it is unknown. */
+export function usualLoad(dump: string): string | undefined {
+  const [, program = '', packer] =
+    /^([^|>]*)(?:\|\s*(gzip|bzip2|xz|zstd)(?:\s+-\w+)*\s*)?$/.exec(dump) ?? [];
+  const load = loadPrograms.find(([one]) => one.test(program))?.[1];
+  return load && packer ? `${packer} -dc | ${load}` : load;
 }
 
 /** The images whose data directory is not `/var/lib/NAME`. */

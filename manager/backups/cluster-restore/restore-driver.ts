@@ -1,13 +1,10 @@
-import { TaskGroup } from '../../../common/run/task-group.ts';
 import { RestoreStage, Table, type ClusterRestore } from '../../../proto/gen/objects.ts';
 import { wakeOn } from '../../leader/jobs.ts';
 import { describeContent } from '../cluster/rules/contents.ts';
 import type { RestoreScope } from './rules/restore-progress.ts';
 import { clusterRestore, isRestoring } from '../../store/cluster-restore.ts';
-import type { NodeJobParts } from '../repository/node-jobs.ts';
 import { LeaderWriter, type LeaderJobParts, type Write } from '../../leader/leader-writer.ts';
 import type { MissingContent } from './contents.ts';
-import { DumpLoader } from './dump-loader.ts';
 import { changeRestore, nextRestoreStep } from './restore-steps.ts';
 import { storedText } from '../rules/backups.ts';
 
@@ -16,7 +13,7 @@ const pollMs = 200;
 const contentRetriesMs = [2000, 10_000, 20_000];
 const gapsMax = 20;
 
-export interface RestoreDriverParts extends LeaderJobParts, Omit<NodeJobParts, 'proposer'> {
+export interface RestoreDriverParts extends LeaderJobParts {
   readonly restoreContents: (signal: AbortSignal) => Promise<readonly MissingContent[]>;
 }
 
@@ -34,11 +31,7 @@ export class RestoreDriver {
   async run(signal: AbortSignal): Promise<void> {
     const { proposer, clock, subscribe, newSetId } = this.#parts;
     using changed = wakeOn(subscribe, [Table.backupRepositories]);
-    const dumps = new DumpLoader(this.#parts, this.#writer);
-    await using loads = new TaskGroup(signal);
-    while (!loads.signal.aborted) {
-      if (await this.#write((scope) => dumps.nextStep(scope, newSetId), signal)) continue;
-      dumps.startCommands(loads);
+    while (!signal.aborted) {
       if (await this.#write((scope) => nextRestoreStep(scope, newSetId), signal)) continue;
       if (clusterRestore(proposer.view)?.stage === RestoreStage.stageContents)
         await this.#restoreContents(signal);

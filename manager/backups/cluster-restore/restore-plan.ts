@@ -14,7 +14,7 @@ import { nodeName } from '../../specs/nodes/names.ts';
 import { shownLocation } from '../repository/repository-spec.ts';
 import { backupMethod, isExtraDump } from '../rules/backup-method.ts';
 import { seriesOf } from '../../store/tables/volumes.ts';
-import { dumpGap, pendingDumpOf } from '../rules/dumps.ts';
+import { dumpLoaderOf } from '../rules/dumps.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { cleanPath, describeVolume, homedPaths, isHostPath } from '../../volumes/rules/policy.ts';
 import { unkeptPathsOf } from '../../volumes/rules/slots.ts';
@@ -118,29 +118,23 @@ function partsOfPlan({ snapshot, state, contents, volumes }: Survey): readonly R
 }
 
 function missingVolume(
-  { state, volumes }: Survey,
+  { state }: Survey,
   { entry, error, snapshots }: SurveyedVolume,
 ): readonly string[] {
   if (entry.wasEmpty)
     return [
       `${describeVolume(entry.name)} has no backup, and had no data of its own when the state was backed up: it starts as a new volume`,
     ];
-  if (isRestorable(entry)) return [];
-  const dump = pendingDumpOf(
-    state.store.view,
-    entry.name,
-    volumes.map((one) => one.entry),
-  );
-  if (dump !== undefined) {
-    const gap = dump.newest === entry ? dumpGap(state.store.view, dump) : undefined;
+  if (entry.isDump) {
+    const loader = dumpLoaderOf(state.store.view, entry.name);
     const files = snapshots.findLast(({ fileName }) => fileName === '');
     return [
-      gap !== undefined &&
-        `${gap.reason}, so it waits with the services that can reach it: ${gap.remedy}`,
+      typeof loader === 'string' && loader,
       backupMethod(state.store.view, entry.name).mode !== 'command' &&
         `the last backup of ${describeVolume(entry.name)} is only a dump, so it starts without the files that the dump does not hold${files ? `; the last snapshot with files is ${snapshotText(files)}` : ''}`,
     ].filter((line) => line !== false);
   }
+  if (isRestorable(entry)) return [];
   const { reason, remedy } = restoreGap(entry, { node: 'NODE', error });
   return [`${reason}${error && ` (${error})`}, so its services wait: ${remedy}`];
 }

@@ -20,7 +20,7 @@ import { isBound } from '../../volumes/rules/mounts.ts';
 import { attemptsMax, awaitsRestore, successorOf } from '../rules/unrestored.ts';
 import { slotsBoundTo, slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import { conditionOf, satisfies } from '../../stacks/release/rules/condition.ts';
-import { awaitedDumps } from './rules/dump-clients.ts';
+import { companionsOfDump, unloadedDumps } from '../rules/dumps.ts';
 import {
   presentNodes,
   restoreProgress,
@@ -55,6 +55,8 @@ const settleMs = 5000;
 /** The next change set, or undefined while the restore waits. The driver itself ends `stageContents`. */
 export function nextRestoreStep(scope: RestoreScope, newId: () => string): Write | undefined {
   const { stage } = scope.restore;
+  const settled = dropSettledLoads(scope);
+  if (settled !== undefined) return settled;
   if (stage === RestoreStage.stageEnded)
     return scope.restore.heldServiceIds.length === 0 ? undefined : startServices(scope);
   if (stage === RestoreStage.stageNodes) return nameSuccessors(scope);
@@ -70,6 +72,18 @@ export function changeRestore(
 ): Write {
   const ops = [putRestore({ ...restore, changedAtMs: nowMs, ...change })];
   return { reason, reads: [readRestore(view)], ops };
+}
+
+/** Forgets the loads of 0.7.0 that have not begun, or whose volume has data again. */
+function dropSettledLoads(scope: RestoreScope): Write | undefined {
+  const unloaded = unloadedDumps(scope.view);
+  const isSettled = (one: RestoredVolume): boolean =>
+    one.load !== undefined && !unloaded.includes(one);
+  if (!scope.restore.volumes.some(isSettled)) return undefined;
+  const volumes = scope.restore.volumes.map((one) =>
+    isSettled(one) ? { ...one, load: undefined } : one,
+  );
+  return changeRestore(scope, 'the restore no longer waits for a dump', { volumes });
 }
 
 function nameSuccessors(scope: RestoreScope): Write | undefined {
@@ -126,6 +140,8 @@ function beginVolume(scope: RestoreScope, newId: () => string): Write | undefine
   for (const entry of restore.volumes) {
     const row = volumeRow(view, entry.name);
     if (row === undefined || !awaitsRestore(view, row)) continue;
+    const companions = entry.isDump ? companionsOfDump(view, entry.name) : [];
+    if (entry.isDump && !mayLoad(scope, entry, companions)) continue;
     const failedAtMs = row.operation?.endedAtMs ?? 0;
     if (entry.attempts > 0 && nowMs < failedAtMs + backoffMs(retryBackoff, entry.attempts - 1))
       continue;
@@ -139,9 +155,25 @@ function beginVolume(scope: RestoreScope, newId: () => string): Write | undefine
     }
     return entry.wasEmpty
       ? startEmpty(scope, row, node)
-      : restoreVolume(scope, { entry, row, node }, newId());
+      : restoreVolume(scope, { entry, row, companions, node }, newId());
   }
   return undefined;
+}
+
+/** A load needs the service's image and files. Of the dumps of one database, the newest is loaded. */
+function mayLoad(
+  { view, restore }: RestoreScope,
+  entry: RestoredVolume,
+  companions: readonly VolumeRow[],
+): boolean {
+  const goesFirst = (row: VolumeRow): boolean => {
+    const other = restore.volumes.find(({ name }) => name === row.id);
+    return other?.isDump === true && other.timeMs > entry.timeMs && awaitsRestore(view, row);
+  };
+  return (
+    restore.stage !== RestoreStage.stageContents &&
+    !companions.some((row) => activeOperation(row) !== undefined || goesFirst(row))
+  );
 }
 
 function startEmpty({ view, nowMs }: RestoreScope, { id }: VolumeRow, node: NodeRow): Write {
@@ -158,13 +190,22 @@ function restoreVolume(
   {
     entry,
     row,
+    companions,
     node,
-  }: { readonly entry: RestoredVolume; readonly row: VolumeRow; readonly node: NodeRow },
+  }: Readonly<{
+    entry: RestoredVolume;
+    row: VolumeRow;
+    companions: readonly VolumeRow[];
+    node: NodeRow;
+  }>,
   id: string,
 ): Write {
   const { name, snapshot, attempts } = entry;
+  const names = [row, ...companions].map((one) => one.id);
   const volumes = scope.restore.volumes.map((one) =>
-    one === entry ? { ...entry, attempts: attempts + 1, operationId: id } : one,
+    names.includes(one.name)
+      ? { ...one, attempts: attempts + 1, operationId: id, load: undefined }
+      : one,
   );
   const reason = reasonWith('volume restore', `${name} from snapshot ${snapshot.slice(0, 8)}`);
   const { reads, ops } = changeRestore(scope, reason, { volumes });
@@ -172,13 +213,17 @@ function restoreVolume(
   const operation = { id, kind, snapshot, toNodeId: node.id, startedAtMs: scope.nowMs };
   return {
     reason,
-    reads: [...reads, ...readVolume(scope.view, name)],
-    ops: [...ops, ...beginOperation([row], operation)],
+    reads: [...reads, ...names.flatMap((one) => readVolume(scope.view, one))],
+    ops: [
+      ...ops,
+      ...beginOperation([row], operation),
+      ...beginOperation(companions, { ...operation, snapshot: '' }),
+    ],
   };
 }
 
 /** The node of the services' other volumes; or else the successor, unless only another node suits the services. */
-export function destinationOf(view: StoreView, row: VolumeRow): NodeRow | undefined {
+function destinationOf(view: StoreView, row: VolumeRow): NodeRow | undefined {
   const group = tiedVolumes(view, row);
   const [tied] = group
     .flatMap(({ id }) => slotsBoundTo(view, id))
@@ -204,24 +249,15 @@ function busyVolumes({ view, restore }: RestoreScope): readonly RestoredVolume[]
 function startServices(scope: RestoreScope): Write | undefined {
   const { view, restore } = scope;
   const groupOf = ({ id, current }: ServiceRow): string => stackOf(current.spec) || id;
-  const users = busyVolumes(scope)
-    .filter(({ load }) => load === undefined)
-    .flatMap(({ name }) => slotsUsing(view, name));
+  if (unloadedDumps(view).length > 0) return undefined;
+  const users = busyVolumes(scope).flatMap(({ name }) => slotsUsing(view, name));
   const busy = new Set(users.map(({ service }) => groupOf(service)));
   const heldServiceIds = restore.heldServiceIds.filter((id) => {
     const service = view.service(asId<'service'>(id));
-    return (
-      service !== undefined &&
-      (busy.has(groupOf(service)) || awaitsDump(view, id) || awaitsOthers(scope, service))
-    );
+    return service !== undefined && (busy.has(groupOf(service)) || awaitsOthers(scope, service));
   });
   if (heldServiceIds.length === restore.heldServiceIds.length) return undefined;
   return changeRestore(scope, 'the restore let services start', { heldServiceIds });
-}
-
-function awaitsDump(view: StoreView, serviceId: string): boolean {
-  const service = view.service(asId<'service'>(serviceId));
-  return service !== undefined && awaitedDumps(view, service).length > 0;
 }
 
 /** A job that has completed does not run again, but passes on the wait for its own dependencies. */
@@ -259,7 +295,7 @@ function endStage(scope: RestoreScope): Write | undefined {
     (states.has('failed') && waitedMs < settleMs)
   )
     return undefined;
-  const heldServiceIds = restore.heldServiceIds.filter((id) => awaitsDump(scope.view, id));
+  const heldServiceIds = unloadedDumps(scope.view).length > 0 ? restore.heldServiceIds : [];
   const change = { stage: RestoreStage.stageEnded, heldServiceIds };
   return changeRestore(scope, 'the restore of the cluster ended', change);
 }

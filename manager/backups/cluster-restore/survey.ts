@@ -4,12 +4,7 @@ import { isShoalError, refuseInput, ShoalError } from '../../../common/pure/erro
 import { hasIdPrefix } from '../../../common/pure/backups/snapshot-id.ts';
 import { counted } from '../../../common/pure/text/phrases.ts';
 import type { BackupSnapshot, ResticRepository } from '../../../proto/gen/backups.ts';
-import {
-  newDumpLoad,
-  newRestoredVolume,
-  Table,
-  type RestoredVolume,
-} from '../../../proto/gen/objects.ts';
+import { newRestoredVolume, Table, type RestoredVolume } from '../../../proto/gen/objects.ts';
 import { backupMethod } from '../rules/backup-method.ts';
 import { wholeSnapshots } from '../rules/snapshot-sets.ts';
 import { isRestorable } from '../rules/unrestored.ts';
@@ -184,7 +179,7 @@ async function surveyVolumes(
   );
   return chosen.map((one) =>
     one.entry.isDump && returnsAsFiles(view, one.row, chosen)
-      ? { ...one, entry: { ...one.entry, load: undefined } }
+      ? { ...one, entry: { ...one.entry, snapshot: '', isDump: false, hasOthers: true } }
       : one,
   );
 }
@@ -202,6 +197,7 @@ function returnsAsFiles(
   return volumes.some(
     ({ entry }) =>
       isRestorable(entry) &&
+      !entry.isDump &&
       written.includes(entry.name) &&
       backupMethod(view, entry.name).source?.service === source?.service &&
       !isBesideDatabase(view, entry.name),
@@ -237,7 +233,6 @@ function chooseSnapshot(
     name: row.id,
     snapshot: chosen?.id ?? '',
     isDump: chosen !== undefined && chosen.fileName !== '',
-    load: chosen?.fileName ? newDumpLoad() : undefined,
     timeMs: chosen?.timeMs ?? 0,
     wasEmpty: hadNoData && snapshots.length === 0,
     hasOthers: chosen === undefined && snapshots.length > 0,

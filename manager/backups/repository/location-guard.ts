@@ -47,7 +47,6 @@ const readingJobs: ReadonlySet<string> = new Set<NonNullable<BackupJob['job']>['
   'swap',
   'discard',
   'loadImage',
-  'loadDump',
 ]);
 
 interface LocationGuardParts extends LeaderWriterParts {

@@ -6,6 +6,7 @@ import { piecesOf } from '../../../proto/streams/join.ts';
 import {
   decodeBackupResult,
   encodeBackupJob,
+  encodeOfflineService,
   newBackUpVolumeJob,
   newHousekeepingJob,
   newRestoreVolumeJob,
@@ -20,7 +21,6 @@ import {
   type ImportVolumeJob,
   type Inspection,
   type InspectRepositoryJob,
-  type LoadDumpJob,
   type LoadImageJob,
   type ReadDataJob,
   type ResticRepository,
@@ -82,7 +82,13 @@ export class NodeBackupClient {
     job: Partial<RestoreVolumeJob>,
     signal: AbortSignal,
   ): Promise<BackupResult> {
-    return await this.#run({ kind: step, value: newRestoreVolumeJob(job) }, signal);
+    const { service } = job.load ?? {};
+    const value = newRestoreVolumeJob({
+      ...job,
+      load: job.load && { ...job.load, service: undefined },
+    });
+    if (service === undefined) return await this.#run({ kind: step, value }, signal);
+    return await this.#upload({ kind: step, value }, [encodeOfflineService(service)], signal);
   }
 
   async inspect(job: InspectRepositoryJob, signal: AbortSignal): Promise<Inspection> {
@@ -141,7 +147,7 @@ export class NodeBackupClient {
 
   async #upload(
     job: BackupJob['job'],
-    content: AsyncIterable<Uint8Array>,
+    content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<BackupResult> {
     using stream = await this.#open(job, signal);
@@ -152,10 +158,6 @@ export class NodeBackupClient {
 
   async storeImage(image: Partial<StoreImageJob>, signal: AbortSignal): Promise<BackupResult> {
     return await this.#run({ kind: 'storeImage', value: newStoreImageJob(image) }, signal);
-  }
-
-  async loadDump(job: LoadDumpJob, signal: AbortSignal): Promise<void> {
-    await this.#run({ kind: 'loadDump', value: job }, signal);
   }
 
   async loadImage(image: LoadImageJob, signal: AbortSignal): Promise<void> {

@@ -50,7 +50,10 @@ export function dataDirectoryOf(view: StoreView, slot: SlotUses): DataDirectory 
 }
 
 /** The bound mounts of the slot. */
-function pointsOf(view: StoreView, { service, slot, uses }: SlotUses): readonly MountPoint[] {
+export function pointsOf(
+  view: StoreView,
+  { service, slot, uses }: SlotUses,
+): readonly MountPoint[] {
   return mountPointsOf(view, { serviceId: service.id, spec: service.current.spec, slot }).filter(
     ({ name }) => uses.some((use) => use.name === name && use.bond !== 'per-node'),
   );

@@ -38,6 +38,7 @@ export function awaitsRestore(view: StoreView, row: VolumeRow): boolean {
   if (newerCopy(view, row) !== undefined || twinsOfLostHome(view, row).length > 0) return false;
   if (hasSurvivingImage(view, row)) return false;
   if (entry.attempts === 0) return entry.wasEmpty || isRestorable(entry);
+  if (!isRestorable(entry)) return false;
   const { operation } = row;
   return (
     operation?.id === entry.operationId &&
@@ -46,8 +47,8 @@ export function awaitsRestore(view: StoreView, row: VolumeRow): boolean {
   );
 }
 
-export function isRestorable({ snapshot, isDump }: RestoredVolume): boolean {
-  return snapshot !== '' && !isDump;
+export function isRestorable({ snapshot }: RestoredVolume): boolean {
+  return snapshot !== '';
 }
 
 /** Why the restore cannot bring the volume back by itself, and how to continue on `node`. */
@@ -55,19 +56,13 @@ export function restoreGap(
   entry: RestoredVolume,
   { node, error }: { readonly node: string; readonly error: string },
 ): { readonly reason: string; readonly remedy: string } {
-  const { name, snapshot, isDump } = entry;
+  const { name } = entry;
   const what = describeVolume(name);
   const recover = `shoal volume recover ${shellQuote(name)} --to ${node} --from`;
   if (isRestorable(entry)) {
     return {
       reason: `${what} was not restored: ${error || 'its node is not ready'}`,
       remedy: `remove the cause and run "${recover} backup", or choose an older snapshot with --snapshot`,
-    };
-  }
-  if (isDump) {
-    return {
-      reason: `the backup of ${what} is the output of a command`,
-      remedy: `start it with "${recover} empty", and load "shoal volume dump ${shellQuote(name)} ${snapshot.slice(0, 8)}" into the service`,
     };
   }
   if (entry.hasOthers) {

@@ -19,12 +19,12 @@ import { newestWarning, shrinkWarning } from '../volumes/shrunk-snapshot.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { snapshotView } from '../volumes/backup-views.ts';
 import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
-import { chooseSet, planMember, type RestoreSet, type SetMember } from './restore-set.ts';
+import { chooseSet, planMember, type RestoreSet } from './restore-set.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
 import { pairReportOf } from '../../standby/rules/pairs.ts';
 import { requirePairSpace } from '../../../common/pure/standby/pair-space.ts';
-import { manualLoadSteps } from '../rules/dumps.ts';
+import { dumpNotes, filledByDumps } from './dump-restore.ts';
 import { deadlines } from '../../deadlines.ts';
 import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import type { ControlParts } from '../../controlapi/control-parts.ts';
@@ -60,7 +60,8 @@ export class RestoreStarter {
     const { node } = planRestore(proposer.view, target);
     const set = await this.#choose(node, request, context.signal);
     const [{ snapshot, snapshots }, ...others] = set;
-    const names = set.map((one) => one.name);
+    const filled = filledByDumps(proposer.view, set);
+    const names = [...new Set([...set.map((one) => one.name), ...filled])];
     const plans = names.map((one) => planMember(proposer.view, names, one, node));
     for (const one of set) {
       refuseDamagedNewest(proposer.view, { name: one.name, ref }, one.snapshot, one.snapshots);
@@ -72,15 +73,18 @@ export class RestoreStarter {
     if (!request.DryRun) {
       await submitChange(this.#parts, context, (view) => {
         const startedAtMs = clusterNowMs(view, wallMs());
-        const opsOf = ({ name: one, snapshot: from }: SetMember): readonly Op[] => {
-          const { timeMs: atMs, sizeBytes } = from;
+        const opsOf = (one: string): readonly Op[] => {
+          const from = filled.includes(one)
+            ? undefined
+            : set.find((each) => each.name === one)?.snapshot;
+          const { timeMs: atMs, sizeBytes } = from ?? snapshot;
           return restoreOps(view, planMember(view, names, one, node), {
             id,
-            snapshot: from.id,
+            snapshot: from?.id ?? '',
             startedAtMs,
             stack: Stack,
             missedRuns: runsAfter(view, one, atMs),
-            restored: newBackupSuccess({ snapshot: from.id, atMs, sizeBytes }),
+            restored: from && newBackupSuccess({ snapshot: from.id, atMs, sizeBytes }),
           });
         };
         const what = `${names.join(', ')} from snapshot ${snapshot.id.slice(0, 8)}`;
@@ -88,7 +92,7 @@ export class RestoreStarter {
           reason: reasonWith('volume restore', what),
           reads: names.flatMap((one) => readVolume(view, one)),
           claims: [],
-          ops: set.flatMap(opsOf),
+          ops: names.flatMap(opsOf),
           result: undefined,
         };
       });
@@ -98,7 +102,11 @@ export class RestoreStarter {
     const notes = set.flatMap((one) =>
       missedJobNotes(proposer.view, one.name, one.snapshot.timeMs),
     );
-    const consequences = new Set([...plans.flatMap((plan) => plan.consequences), ...notes]);
+    const consequences = new Set([
+      ...plans.flatMap((plan) => plan.consequences),
+      ...dumpNotes(set),
+      ...notes,
+    ]);
     return {
       Name: name,
       Node: nodeName(node),
@@ -121,14 +129,13 @@ export class RestoreStarter {
     const isRecent = last?.key === key && Math.abs(atMs - last.atMs) < listingKeepMs;
     if (isRecent && !DryRun && last.set[0].snapshot.id === ref) return last.set;
     const note = missingBackupNote(view, volumeRow(view, name), node.id);
-    const loadSteps = (id: string): string => manualLoadSteps(view, name, id);
     const set = await chooseSet(view, {
       name,
       nodeId: node.id,
       isAlone,
       isLatest: ref === '' || ref === 'latest',
       list: (one) => this.#parts.list(node, one, signal),
-      find: (all) => findSnapshot(all, { name, ref, content: 'files', note, loadSteps }),
+      find: (all) => findSnapshot(all, { name, ref, note }),
     });
     if (DryRun) this.#chosen = { key, atMs, set };
     return set;

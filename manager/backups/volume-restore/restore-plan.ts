@@ -223,14 +223,12 @@ export interface SnapshotQuery {
   readonly content?: 'files' | 'command';
   /** Ends the error about a missing snapshot. */
   readonly note?: string;
-  /** Ends the error about a dump where files were wanted. */
-  readonly loadSteps?: (snapshotId: string) => string;
 }
 
 /** @throws ShoalError `notFound`, `invalidArgument`, `failedPrecondition` for a snapshot with other content */
 export function findSnapshot(
   snapshots: readonly BackupSnapshot[],
-  { name, ref, content, note = '', loadSteps }: SnapshotQuery,
+  { name, ref, content, note = '' }: SnapshotQuery,
 ): BackupSnapshot {
   const fits = ({ fileName }: BackupSnapshot): boolean =>
     content === undefined || (fileName === '') === (content === 'files');
@@ -249,7 +247,7 @@ export function findSnapshot(
   const offer = older ? `; or name an older snapshot, such as ${snapshotText(older)}` : '';
   throw refused(
     content === 'files'
-      ? `the snapshot holds the output of a command, not the volume's files: the data stays as it is until you load that dump${offer}. ${loadSteps?.(found.id) ?? ''}`
+      ? `the snapshot holds the output of a command, not the volume's files: "shoal volume dump ${shellQuote(name)}" prints it${offer}`
       : `the snapshot holds the volume's files, not the output of a command: use "shoal volume restore ${shellQuote(name)}"${offer}`,
   );
 }

@@ -3,13 +3,20 @@ import { nextReplacedId } from '../../../common/pure/backups/replaced-content.ts
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
-import { newRestoreVolumeJob, type RestoreVolumeJob } from '../../../proto/gen/backups.ts';
+import {
+  newDumpLoading,
+  newRestoreVolumeJob,
+  type RestoreVolumeJob,
+} from '../../../proto/gen/backups.ts';
 import { VolumeOperationState, type VolumeOperation, Table } from '../../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { nodeNameOf, nodeRefOf } from '../../specs/nodes/names.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
 import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
-import { clusterRestore } from '../../store/cluster-restore.ts';
+import { BackupLabel } from '../../../common/pure/labels/labels.ts';
+import { backupLabel } from '../rules/backup-labels.ts';
+import { dumpLoaderOf } from '../rules/dumps.ts';
+import { offlineService } from './offline-service.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRun, OperationRunner } from '../../volumes/operation.ts';
 import { NodeJobs, type NodeJobParts } from '../repository/node-jobs.ts';
@@ -40,14 +47,7 @@ export interface RestoreParts extends NodeJobParts {
  */
 export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): OperationRunner {
   return async (run, signal) => {
-    const {
-      id: operationId,
-      toNodeId: nodeId,
-      snapshot,
-      state,
-      replacedId,
-      source,
-    } = run.operation;
+    const { id: operationId, toNodeId: nodeId, state, replacedId, source } = run.operation;
     // An import has staged its files before the operation began.
     const isImport = run.operation.importSource !== '';
     const { view } = parts.proposer;
@@ -59,6 +59,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
           : NodeJobs.ofVolume(parts, node, source?.name ?? row.id),
       job: { ...restoreJob(view, row, row.operation ?? run.operation), keepAs: keptAs(run, row) },
     }));
+    const companions = targets.map(({ job }) => job).filter(isCompanion);
     const step = async (
       verb: 'stage' | 'swap',
       { jobs, job }: Target,
@@ -68,7 +69,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
         const options = isCommitted ? untilRemoved : repeatable;
         await jobs.run((client) => client.restore(verb, job, signal), signal, options);
       } catch (error) {
-        if (!isShoalError(error, 'corrupt') || snapshot === '' || source) throw error;
+        if (!isShoalError(error, 'corrupt') || job.snapshot === '' || source) throw error;
         const advice = await adviceAfterDamage({ jobs, job }, nodeRefOf(view, nodeId), signal);
         throw new ShoalError('corrupt', `${error.message}. Nothing was changed. ${advice}`);
       }
@@ -76,7 +77,8 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
     try {
       // After the stop, an earlier leader may have swapped. A failure here would hide that.
       if (state === VolumeOperationState.operationPreparing && !isImport)
-        for (const one of targets) await step('stage', one);
+        for (const { jobs, job } of targets.filter((one) => !isCompanion(one.job)))
+          await step('stage', { jobs, job: withLoading(view, job, companions) });
       if (targets.some(({ job }) => !job.recover)) await run.stopTasks();
       // Not cut short for the tasks' sake, because only the answer tells whether the swap has happened. Several volumes must not stay half swapped.
       for (const one of targets) await step('swap', one, targets.length > 1);
@@ -119,16 +121,40 @@ export function restoreJob(
     onlyEmpty: operation.importSource !== '' && !operation.overwrite,
     replacedId: operation.replacedId,
     pairId: restoredPair(row, operation.toNodeId)?.pairId ?? '',
-    ...dumpTarget(view, row.id, operation.id),
   });
 }
 
-/** The restore of a cluster empties a volume before it loads a dump. */
-function dumpTarget(view: StoreView, name: string, operationId: string): Partial<RestoreVolumeJob> {
-  const entry = clusterRestore(view)?.volumes.find((one) => one.name === name);
-  return entry?.load?.operationId === operationId
-    ? { asEmpty: true, snapshot: entry.snapshot }
-    : {};
+/** Adds how to load the job's snapshot, because only the node finds out whether that is a dump. */
+function withLoading(
+  view: StoreView,
+  job: RestoreVolumeJob,
+  fillable: readonly RestoreVolumeJob[],
+): RestoreVolumeJob {
+  if (job.snapshot === '' || job.sourceName !== '') return job;
+  const loader = dumpLoaderOf(view, job.name);
+  if (typeof loader === 'string') return { ...job, loadRefusal: loader };
+  const companions = fillable.filter(({ name }) => loader.points.some((one) => one.name === name));
+  if (companions.length + 1 < new Set(loader.points.map(({ name }) => name)).size)
+    return {
+      ...job,
+      loadRefusal: `the dump of ${job.name} now fills other volumes: restore it again`,
+    };
+  const dump = backupLabel(loader.service.current.spec, BackupLabel.command);
+  const hasAllRoles = /\bpg_dumpall\b/.test(dump);
+  const load = newDumpLoading({
+    service: offlineService(view, loader, job.operationId),
+    command: loader.command,
+    paths: new Map(loader.points.map(({ path, name }) => [path, name])),
+    companions,
+    hasAllRoles,
+    skipsInitScripts: hasAllRoles,
+  });
+  return { ...job, load };
+}
+
+/** True for a volume that the dump of another volume fills. */
+function isCompanion({ snapshot, replacedId, checkpointId }: RestoreVolumeJob): boolean {
+  return snapshot === '' && replacedId === '' && checkpointId === '';
 }
 
 async function adviceAfterDamage(

@@ -269,9 +269,8 @@ export class BackupControl implements VolumeBackupApi {
     }
     const node = repositoryReader(this.#parts, name);
     const snapshots = await listSnapshots(this.#parts, { node, name }, signal);
-    const loadSteps = (): string => '"shoal volume dump" prints it';
     const note = missingBackupNote(this.#view, volumeRow(this.#view, name), node.id);
-    const snapshot = findSnapshot(snapshots, { name, ref, content, note, loadSteps });
+    const snapshot = findSnapshot(snapshots, { name, ref, content, note });
     refuseDamagedNewest(this.#view, { name, ref }, snapshot, snapshots);
     const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
     return { jobs, value: { ...wanted, snapshot: snapshot.id } };

@@ -6,6 +6,7 @@ import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels/labels.
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { backupLabel, backupSettingsOf } from '../../backups/rules/backup-labels.ts';
 import { backupRepository, promisedRetention, storedBackups } from '../../backups/rules/backups.ts';
+import { usualLoad } from '../../../common/pure/volumes/databases.ts';
 import { declaredDumpPaths } from '../../backups/rules/dump-scope.ts';
 import { isBound, mainSlotOf, mountPointsOf, usesOfNextTask } from '../../volumes/rules/mounts.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
@@ -137,9 +138,9 @@ function backupWarnings(view: StoreView, spec: ServiceSpec, names: readonly stri
   if (command !== '' && mode !== 'command')
     warnings.push(`label ${BackupLabel.command} has no effect with ${BackupLabel.mode}=${mode}`);
   const hasLoad = backupLabel(spec, BackupLabel.load) !== '';
-  if (mode === 'command' && !hasLoad)
+  if (mode === 'command' && !hasLoad && usualLoad(command) === undefined)
     warnings.push(
-      `without the label ${BackupLabel.load}, "shoal restore --from" cannot load the output of ${BackupLabel.command}: set it to the command that reads the dump, such as "psql -U postgres"`,
+      `without the label ${BackupLabel.load}, a restore cannot load the output of ${BackupLabel.command}: set it to the command that reads the dump, such as "psql -U postgres"`,
     );
   for (const label of [BackupLabel.load, dumpPathsLabel])
     if (command === '' && backupLabel(spec, label) !== '')

@@ -1,5 +1,4 @@
-import { dumpGap, pendingDumpOf, pendingDumps } from '../../backups/rules/dumps.ts';
-import { describeVolume } from '../../volumes/rules/policy.ts';
+import { unloadedDump, unloadedDumps } from '../../backups/rules/dumps.ts';
 import { restoreProgress } from '../../backups/cluster-restore/rules/restore-progress.ts';
 import {
   clusterRestore,
@@ -31,11 +30,9 @@ export function restoreFindings({ view, nowMs }: ProblemSources): readonly Findi
 
 /** Services may wait for a dump after the restore has ended. */
 function dumpFindings(view: StoreView): readonly Finding[] {
-  return pendingDumps(view).map((dump) => {
-    const { name } = dump.newest;
-    const { reason = `the dump of ${describeVolume(name)} is being loaded`, remedy = 'wait' } =
-      dumpGap(view, dump) ?? {};
-    const cause = `the services that can reach ${dump.service.current.spec.name} wait, because ${reason}`;
+  return unloadedDumps(view).map((entry) => {
+    const { name } = entry;
+    const { reason: cause, remedy } = unloadedDump(entry);
     return {
       kind: 'restore-unfinished',
       subject: { Type: 'volume', ID: name, Name: name },
@@ -57,15 +54,7 @@ function imageFindings(view: StoreView): readonly Finding[] {
 }
 
 /** True for a lost node or a waiting service, which the restore will deal with. Their usual remedies would do harm. */
-export function isLeftToRestore(
-  { view }: ProblemSources,
-  { kind, subject, remedy }: Finding,
-): boolean {
-  if (kind === 'volume-home-unavailable' && !isRestoring(view)) {
-    // `dumpFindings` has already reported this one.
-    const dump = pendingDumpOf(view, subject.ID);
-    return dump !== undefined && dumpGap(view, dump)?.remedy === remedy;
-  }
+export function isLeftToRestore({ view }: ProblemSources, { subject }: Finding): boolean {
   if (subject.Type === 'node') return isFormerNode(view, subject.ID);
   return subject.Type === 'service' && isHeldByRestore(view, subject.ID);
 }

@@ -8,7 +8,6 @@ import { slotsBoundTo } from '../../volumes/rules/users.ts';
 import type { StoreView } from '../../store/view.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
 import { labelRemedy } from './remedies.ts';
-import { postgresLoad } from '../../../common/pure/volumes/databases.ts';
 
 /** Clients and health checks commonly time out after this long. */
 const longPauseMs = 5000;
@@ -42,7 +41,7 @@ function dumpRemedy(view: StoreView, { volume, source }: Coverage): string | und
     const isKnown = directory.database === 'PostgreSQL';
     const how = labelRemedy(view, spec, {
       [BackupLabel.command]: isKnown ? postgresDump : 'COMMAND',
-      [BackupLabel.load]: isKnown ? postgresLoad : 'LOAD',
+      ...(isKnown ? {} : { [BackupLabel.load]: 'LOAD' }),
       ...(!isKnown && replaces),
       ...(backupLabel(spec, BackupLabel.mode) !== '' && { [BackupLabel.mode]: 'command' }),
     });

@@ -10,7 +10,8 @@ import { readUtf8 } from '../../../common/pure/text/utf8.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 import { acceptedStream, connectWithHello } from '../../../proto/streams/connect.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
-import { Table } from '../../../proto/gen/objects.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
+import { Table, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import { hashesOf, holdersOfTree, pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { watchTables, type Subscribe } from '../../leader/jobs.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
@@ -34,7 +35,7 @@ import {
 import { Slicer } from '../../../common/run/slicer.ts';
 import { piecesOf } from '../../../proto/streams/join.ts';
 import { nextSpecs } from '../../images/placement/rules/needed-fetches.ts';
-import { openTasksOn } from '../../volumes/rules/users.ts';
+import { openTasksOn, slotsBoundTo } from '../../volumes/rules/users.ts';
 
 const passIntervalMs = 60_000;
 const retryMs = 5000;
@@ -268,6 +269,21 @@ function ownContext(signal: AbortSignal): RequestContext {
 }
 
 function isNeededOn(view: StoreView, nodeId: string, hash: string): boolean {
+  return isMountedOn(view, nodeId, hash) || isLoadedWith(view, nodeId, hash);
+}
+
+/** A restore starts the service's image to load a dump, before the node has a task. */
+function isLoadedWith(view: StoreView, nodeId: string, hash: string): boolean {
+  return view.rows(Table.volumes).some((row) => {
+    const { kind, toNodeId } = activeOperation(row) ?? {};
+    if (kind !== VolumeOperationKind.operationRestore || toNodeId !== nodeId) return false;
+    return slotsBoundTo(view, row.id).some(({ service }) =>
+      hashesOf(service.current.spec).includes(hash),
+    );
+  });
+}
+
+function isMountedOn(view: StoreView, nodeId: string, hash: string): boolean {
   return openTasksOn(view, nodeId).some(
     (task) =>
       [task.revision.spec, ...nextSpecs(view, task)].flatMap(hashesOf).includes(hash) ||

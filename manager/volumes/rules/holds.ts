@@ -31,7 +31,6 @@ import { asksForReboot } from '../../specs/nodes/reboot.ts';
 import { holdsOnlyShipped, isTiedOnlyByShipped } from './shipped-copies.ts';
 import { slotsBoundTo } from './users.ts';
 import { hasVanished, vanishedText } from './vanished.ts';
-import { dumpGap, pendingDumpOf } from '../../backups/rules/dumps.ts';
 import {
   awaitsRestore,
   restoreGap,
@@ -178,13 +177,6 @@ function clusterRestoreHold(view: StoreView, row: VolumeRow): VolumeHold | undef
   if (activeOperation(row) !== undefined) return operationHold(view, row);
   if (twinsOfLostHome(view, row).length > 0 || survivorOf(view, row)) return undefined;
   if (hasSurvivingImage(view, row)) return strayHold(view, row);
-  const dump = pendingDumpOf(view, row.id);
-  if (dump !== undefined) {
-    const stuck = dumpGap(view, dump);
-    return stuck
-      ? { volume: row.id, kind: 'home-unavailable', ...stuck }
-      : transientHold(row.id, 'waits for its restore');
-  }
   const error = entry.attempts === 0 ? '' : (row.operation?.error ?? '');
   if (awaitsRestore(view, row))
     return transientHold(

@@ -16,7 +16,7 @@ import {
 } from '../../../manager/volumes/rules/changes.ts';
 import { volumeRow } from '../../../manager/volumes/rules/users.ts';
 import { createOp } from '../../../manager/store/ops.ts';
-import { decodeBackupJob, newBackupSnapshot } from '../../../proto/gen/backups.ts';
+import { newBackupSnapshot } from '../../../proto/gen/backups.ts';
 import {
   newAuthority,
   newAuthorityKeys,
@@ -49,8 +49,6 @@ export class RestoreRig extends ReleasesRig {
   folders = {};
   /** What `restoreContents` returns. */
   missing = [];
-  /** The jobs that load a dump, each with the `resolve` and `reject` that end it. */
-  loads = [];
   readonly #clock = new VirtualClock();
   #leader;
   #snapshots = 0;
@@ -180,7 +178,6 @@ export class RestoreRig extends ReleasesRig {
       subscribe,
       newSetId,
       clock,
-      streams: { openStream: async (target, inner) => this.#load(target, inner) },
       restoreContents: async () => this.missing,
     };
     this.#leader = { stop, ended: new RestoreDriver(parts, this.fixture.term).run(stop.signal) };
@@ -225,13 +222,6 @@ export class RestoreRig extends ReleasesRig {
   async resume(fields = {}) {
     await this.api.clusterRestore.resume(this.caller.context, { Location: '/moved/', ...fields });
     await this.pass();
-  }
-
-  #load({ request }, inner) {
-    const { promise, ...ends } = Promise.withResolvers();
-    inner.addEventListener('abort', () => ends.reject(inner.reason));
-    this.loads.push({ ...decodeBackupJob(request).job.value, ...ends });
-    return { read: () => promise, [Symbol.dispose]: () => undefined };
   }
 
   #store(folder, fields) {

@@ -71,10 +71,12 @@ export class HostBackupFiles implements BackupFiles {
   readonly #reads = new Lanes(2);
   readonly #changes = new Lanes(2);
 
-  async fillEmpty(target: string, root: RemappedRoot | undefined): Promise<void> {
-    await mkdir(join(target, 'empty'));
-    if (root !== undefined) await chown(join(target, 'empty'), root.uid, root.gid);
-    await chmod(join(target, 'empty'), 0o755);
+  async fillEmpty(target: string, owner: RemappedRoot | undefined): Promise<string> {
+    const path = join(target, 'empty');
+    await mkdir(path);
+    if (owner !== undefined) await chown(path, owner.uid, owner.gid);
+    await chmod(path, 0o755);
+    return path;
   }
 
   async space({ name, directory }: HostVolume): Promise<PairSpace> {

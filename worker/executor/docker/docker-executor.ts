@@ -238,6 +238,13 @@ export class DockerExecutor implements Executor {
     }
   }
 
+  /** The request that would create the assignment's container, once its image is on the node. */
+  async bodyWithImage(assignment: Assignment, signal: AbortSignal): Promise<ContainerCreateBody> {
+    const body = await this.#body(assignment, () => undefined, signal);
+    const pushedId = await this.#ensureImage(assignment, false, () => undefined, signal);
+    return { ...body, Image: pushedId ?? body.Image };
+  }
+
   async prepareFiles(
     request: PrepareFilesRequest,
     progress: Progress,

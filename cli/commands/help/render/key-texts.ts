@@ -318,8 +318,8 @@ const data: KeyTexts = {
   },
   'backup.load': {
     about:
-      'Names the command that [reads a dump back](restore.md#loading-dumps). Shoal runs it only when you restore the whole cluster.',
-    example: 'backup:\n  command: pg_dumpall -U postgres\n  load: psql -U postgres',
+      'Names the command that [reads a dump back](restore.md#loading-dumps) in a restore. Shoal knows it for `pg_dumpall`, and for `mariadb-dump` and `mysqldump` with `--all-databases` or `--databases`.',
+    example: 'backup:\n  command: pg_dump -U postgres shop\n  load: psql -U postgres shop',
   },
   'backup.replaces': {
     about:

@@ -18,7 +18,7 @@ import type {
 } from '../../../../proto/http/cluster-restore.ts';
 import { isReporting } from '../../../store/node-status.ts';
 import { homeName } from '../../../volumes/rules/copies.ts';
-import { dumpGap, pendingDumpOf } from '../../rules/dumps.ts';
+import { awaitsLoad, unloadedDump, unloadedDumps } from '../../rules/dumps.ts';
 import { volumeHoldOf } from '../../../volumes/rules/gate.ts';
 import { holdText, lostHomeHold } from '../../../volumes/rules/holds.ts';
 import { describeVolume } from '../../../volumes/rules/policy.ts';
@@ -35,8 +35,6 @@ import {
   describeContent,
   holdersOfContent,
 } from '../../cluster/rules/contents.ts';
-import { awaitedDumps } from './dump-clients.ts';
-import { errorWithOutput } from '../../rules/command-output.ts';
 
 export interface RestoreScope {
   readonly view: StoreView;
@@ -125,18 +123,16 @@ export function volumeVerdict(view: StoreView, entry: RestoredVolume): StepStatu
   }
   const { operation } = row;
   const home = homeName(view, row);
-  const dump = pendingDumpOf(view, entry.name);
-  const gap = dump && dumpGap(view, dump);
-  if (gap !== undefined) return failed(`${gap.reason}: ${gap.remedy}`);
-  if (dump !== undefined)
-    return working(
-      `loading its dump${dump.load.error && ` again (${errorWithOutput(dump.load)})`}`,
-    );
-  if (entry.isLoaded) return done(`loaded on ${home} from its dump`);
+  if (awaitsLoad(view, row)) {
+    const { reason, remedy } = unloadedDump(entry);
+    return failed(`${reason}: ${remedy}`);
+  }
   const isRestored =
     operation?.kind === VolumeOperationKind.operationRestore &&
     operation.state === VolumeOperationState.operationDone &&
     entry.attempts > 0;
+  if (entry.isLoaded || (isRestored && (entry.isDump || operation.snapshot === '')))
+    return done(`loaded on ${home} from its dump`);
   if (isRestored)
     return done(`restored on ${home} from snapshot ${operation.snapshot.slice(0, 8)}`);
   if (entry.wasEmpty) return done(`had no data, and is now on ${home}`);
@@ -149,9 +145,9 @@ export function volumeVerdict(view: StoreView, entry: RestoredVolume): StepStatu
 export function serviceVerdict(scope: RestoreScope, service: ServiceRow): StepStatus {
   const { view, restore, nowMs } = scope;
   if (restore.heldServiceIds.includes(service.id)) {
-    const stuck = awaitedDumps(view, service).find((dump) => dumpGap(view, dump));
+    const [stuck] = unloadedDumps(view);
     return stuck
-      ? failed(`waits for the dump of ${describeVolume(stuck.newest.name)}`)
+      ? failed(`waits for the dump of ${describeVolume(stuck.name)}`)
       : working('waiting');
   }
   const watch = { sinceRevision: restore.revision, nowMs };

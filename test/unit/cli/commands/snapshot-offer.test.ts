@@ -137,7 +137,7 @@ test('--restore is no answer for a dump', async () => {
     {
       ID: 'dump/pg',
       Consent: 'explicit',
-      Text: expect.stringContaining('"shoal volume dump pg 4f1c09ab"'),
+      Text: expect.stringContaining('"shoal volume restore pg 4f1c09ab"'),
     },
   ]);
 });

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { volumeSamples } from '../../../../manager/reports/metrics/volume-samples.ts';
 import { storedBackups } from '../../../../manager/backups/rules/backups.ts';
+import { CopyState, newVolumeCopy } from '../../../../proto/gen/objects.ts';
 import { MountType, newContainerSpec, newMount } from '../../../../proto/gen/specs.ts';
 import { admin, BackupsRig } from '../../../lib/manager/backups-rig.ts';
 
@@ -109,6 +110,35 @@ test.each([
   });
   expect(await contents(rig, 'data')).toBe(stored);
   expect(rig.takeSteps()).not.toContain('forget@n2');
+});
+
+test('one job loads a dump into all volumes that it replaces, and an undo swaps them all back', async () => {
+  const rig = await deployed({ replaces: '/data,/uploads' });
+  await rig.backUp();
+  rig.takeSteps();
+  await rig.restore();
+  expect(rig.takeSteps().filter((step) => step !== 'list@n2')).toEqual([
+    'stage@n2',
+    'swap@n2',
+    'swap@n2',
+  ]);
+  const { load, keepAs, running } = rig.jobs.at(-3);
+  expect(running).toEqual(['1@n2']);
+  expect(Object.fromEntries(load.paths)).toEqual({ '/data': 'data', '/uploads': 'uploads' });
+  expect(load).toMatchObject({ skipsInitScripts: true, companions: [{ name: 'uploads', keepAs }] });
+  rig.onCall = (_, { names: [name] }) => {
+    const copy = newVolumeCopy({
+      name,
+      record: { ...rig.volume(name).home, state: CopyState.copyLive },
+    });
+    return { freeBytes: 1000, copies: [{ copy, replaced: [{ id: keepAs }] }] };
+  };
+  await rig.api.volumes.undoRestore(admin, { Name: 'data', ID: '', DryRun: false });
+  await rig.pass();
+  expect(rig.jobs.slice(-2)).toMatchObject([
+    { step: 'swap', name: 'data', replacedId: keepAs },
+    { step: 'swap', name: 'uploads', replacedId: keepAs },
+  ]);
 });
 
 test('uploads for which 0.4.0 stored a dump count as not backed up, until a minute later', async () => {

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { detailOf } from '../../../../worker/backups/platform/restic-errors.ts';
-import { strictLoad } from '../../../../common/pure/volumes/databases.ts';
+import { usualLoad } from '../../../../common/pure/volumes/databases.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { volumeProblems } from '../../../../manager/reports/problems/volume-problems.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
@@ -288,9 +288,7 @@ describe('a restore', () => {
     const rig = await setUp();
     await rig.deploy({ command: 'pg_dumpall', replaces: '/m0' });
     await rig.backUp();
-    await expect(rig.restore()).rejects.toThrow(
-      /older.* 2aaaaaaa.*"shoal volume dump data 3aaaaaaa/,
-    );
+    expect((await rig.restore({ DryRun: true })).Snapshot.ID).toMatch(/^3/);
     await rig.deploy({ mode: 'pause' });
     await rig.backUp();
     await expect(rig.backups.dump(admin, { name: 'data', ref: '' }, admin.signal)).rejects.toThrow(
@@ -298,29 +296,23 @@ describe('a restore', () => {
     );
   });
 
-  test("leaves a command's output to dump", async () => {
-    const rig = await setUp({ command: 'pg_dumpall', replaces: '/m0' });
-    await expect(rig.restore()).rejects.toThrow(
-      /data stays as it is.*"shoal volume dump data 2aaaaaaa > 2aaaaaaa.dump".*EMPTY.*: shoal exec -i db sh -c 'sed .*ON_ERROR_STOP=1.*' < 2aaaaaaa.dump$/,
-    );
+  test('refuses a dump that the service cannot load, which can still be read', async () => {
+    const rig = await setUp({ command: '/dump.sh', replaces: '/m0' });
+    await expect(rig.restore()).rejects.toThrow(/--label-add 'shoal.backup.load=COMMAND' db/);
     const output = await rig.backups.dump(admin, { name: 'data', ref: '' }, admin.signal);
     expect(Buffer.concat(await Array.fromAsync(output)).toString()).toBe('dump of 2');
   });
 });
 
 test.each([
-  [
-    'pg_dumpall | gzip',
-    'gunzip | psql -U me',
-    /^gunzip \| sed .* \| psql -v ON_ERROR_STOP=1 -U me$/,
-  ],
-  ['pg_dumpall', 'PGUSER=me psql', /^sed .* \| PGUSER=me psql -v ON_ERROR_STOP=1$/],
-  ['pg_dump -Fc shop', '', /^pg_restore --exit-on-error /],
-  ['mongodump --archive', '', /^mongorestore --stopOnError --archive$/],
-  ['sqlite3 /a.db .dump', 'sqlite3 /a.db', /^sqlite3 -bail \/a.db$/],
-  ['pg_dumpall | gzip', '', /^unknown$/],
-])('the load of "%s" by "%s" stops at the first error', (dump, own, load) => {
-  expect(strictLoad(dump, own) ?? 'unknown').toMatch(load);
+  ['pg_dumpall -U shop', /^psql /],
+  ['pg_dumpall | gzip -9', /^gzip -dc \| psql /],
+  ['mariadb-dump --all-databases', /mariadb \|\| echo mysql/],
+  ['mariadb-dump shop', /^unknown$/],
+  ['pg_dump shop', /^unknown$/],
+  ['pg_dumpall | gzip | age -r key', /^unknown$/],
+])('the usual load of "%s" is %s', (dump, load) => {
+  expect(usualLoad(dump) ?? 'unknown').toMatch(load);
 });
 
 describe('a recovery', () => {

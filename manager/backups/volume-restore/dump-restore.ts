@@ -1,0 +1,29 @@
+// The plan for a restore whose snapshot is a dump.
+import { refused } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
+import type { StoreView } from '../../store/view.ts';
+import { isExtraDump } from '../rules/backup-method.ts';
+import { dumpLoaderOf } from '../rules/dumps.ts';
+import type { RestoreSet } from './restore-set.ts';
+
+/** The volumes that the dump of another volume fills. @throws ShoalError `failedPrecondition` for a dump that cannot be loaded */
+export function filledByDumps(view: StoreView, set: RestoreSet): readonly string[] {
+  const filled: string[] = [];
+  for (const { name, snapshot } of set) {
+    if (snapshot.fileName === '' || filled.includes(name)) continue;
+    const id = snapshot.id.slice(0, 8);
+    if (isExtraDump(snapshot))
+      throw refused(
+        `snapshot ${id} is a dump that does not replace the files of ${name}: restore a snapshot of those, or load "shoal volume dump ${shellQuote(name)} ${id}" yourself`,
+      );
+    const loader = dumpLoaderOf(view, name);
+    if (typeof loader === 'string') throw refused(loader);
+    filled.push(...loader.companions.map((row) => row.id));
+  }
+  return filled;
+}
+
+export function dumpNotes(set: RestoreSet): readonly string[] {
+  if (set.every(({ snapshot }) => snapshot.fileName === '')) return [];
+  return ['The dump is first loaded into a new database. If that fails, nothing changes.'];
+}

@@ -1,0 +1,143 @@
+import type { ContainerCreateBody, EngineApi, MountBody } from '../../common/ports/engine-api.ts';
+import { refused } from '../../common/pure/errors.ts';
+import { decodeUtf8 } from '../../common/pure/text/utf8.ts';
+import { containerPathOf } from '../../common/pure/volumes/image-volumes.ts';
+import { errorOf, unlessCode } from '../../common/run/failures.ts';
+import type { OfflineService } from '../../proto/gen/backups.ts';
+import { deadlines } from '../deadlines.ts';
+
+const label = 'shoal.offline';
+/** A server may also end through its stop signal's default action. */
+const cleanExitCodes: ReadonlySet<number> = new Set([0, 130, 143]);
+const output = { lines: 5, charsMax: 300 };
+
+export interface OfflineParts {
+  readonly engine: EngineApi;
+  /** Gets the service's image and files onto the node. Disposing of the result removes the secrets. */
+  readonly prepareOffline: (
+    service: OfflineService,
+    signal: AbortSignal,
+  ) => Promise<AsyncDisposable & { readonly body: ContainerCreateBody }>;
+}
+
+export interface OfflineRun {
+  /** Its spec has the command and the arguments. */
+  readonly service: OfflineService;
+  /** The node's directories, by their path in the container. An empty one first gets the image's files and owner, as a new volume does. */
+  readonly directories: ReadonlyMap<string, string>;
+  /** Paths in the container that appear empty. */
+  readonly hidden: readonly string[];
+  /** Further variables, as `NAME=value`. */
+  readonly env: readonly string[];
+}
+
+export interface OfflineContainer {
+  readonly id: string;
+  /** Undefined while the container runs. */
+  readonly ending: () => Promise<{ readonly code: number; readonly output: string } | undefined>;
+  /** @throws ShoalError `failedPrecondition` unless the container has ended cleanly */
+  readonly stop: () => Promise<void>;
+}
+
+/** Runs the image of a service without a network on staged directories, while the service's task continues. */
+export class OfflineContainers {
+  readonly #parts: OfflineParts;
+  /** The names of the containers that are in use. */
+  readonly #names = new Set<string>();
+
+  constructor(parts: OfflineParts) {
+    this.#parts = parts;
+  }
+
+  /** Starts a container, and removes it once `work` has ended. */
+  async run(
+    run: OfflineRun,
+    signal: AbortSignal,
+    work: (container: OfflineContainer) => Promise<void>,
+  ): Promise<void> {
+    const { engine, prepareOffline } = this.#parts;
+    const name = `shoal-offline-${run.service.assignment?.taskId ?? ''}`;
+    await using prepared = await prepareOffline(run.service, signal);
+    this.#names.add(name);
+    try {
+      await this.#remove(name, signal);
+      const { Id: id } = await engine.createContainer(name, bodyOf(prepared.body, run), signal);
+      await engine.startContainer(id, signal);
+      await work({
+        id,
+        ending: () => this.#ending(id, signal),
+        stop: () => this.#stop(id, signal),
+      });
+    } finally {
+      // Also after a cancellation. `removeLeftovers` tries again.
+      await errorOf(this.#remove(name, new AbortController().signal));
+      this.#names.delete(name);
+    }
+  }
+
+  /** Removes the containers of an earlier daemon. */
+  async removeLeftovers(signal: AbortSignal): Promise<void> {
+    for (const { Id, Names } of await this.#parts.engine.listContainers({ label: [label] }, signal))
+      if (!Names.some((name) => this.#names.has(name.slice(1)))) await this.#remove(Id, signal);
+  }
+
+  async #ending(id: string, signal: AbortSignal): ReturnType<OfflineContainer['ending']> {
+    const { engine } = this.#parts;
+    const { State } = await engine.inspectContainer(id, signal);
+    if (State.Status === 'running') return undefined;
+    const options = { stdout: true, stderr: true, follow: false, since: '', tty: false };
+    const logs = await engine.containerLogs(id, { ...options, tail: output.lines }, signal);
+    const lines = (await Array.fromAsync(logs)).flat().map(({ text }) => decodeUtf8(text));
+    const text = lines.join(' ').replaceAll(/[\p{Cc}\s]+/gu, ' ');
+    return { code: State.ExitCode, output: text.trim().slice(-output.charsMax) };
+  }
+
+  async #stop(id: string, signal: AbortSignal): Promise<void> {
+    const { engine } = this.#parts;
+    await engine.stopContainer(id, deadlines.offlineStopMs / 1000, signal);
+    const { ExitCode: code } = (await engine.inspectContainer(id, signal)).State;
+    if (!cleanExitCodes.has(code))
+      throw refused(`the temporary server did not stop cleanly, but exited with code ${code}`);
+  }
+
+  async #remove(container: string, signal: AbortSignal): Promise<void> {
+    const options = { force: true, volumes: true };
+    await unlessCode('notFound', this.#parts.engine.removeContainer(container, options, signal));
+  }
+}
+
+/** The container has none of the task's labels, so neither the agent nor a proxy takes it for a task. */
+function bodyOf(task: ContainerCreateBody, run: OfflineRun): ContainerCreateBody {
+  const isShown = ([path]: readonly [string, MountBody]): boolean =>
+    !run.hidden.some((hidden) => path.startsWith(`${hidden}/`));
+  // A later mount wins its path.
+  const all: readonly MountBody[] = [
+    ...(task.HostConfig?.Mounts ?? []),
+    ...run.hidden.map((Target) => ({ Type: 'tmpfs' as const, Target })),
+    ...[...run.directories].map(([Target, device]) => {
+      const DriverConfig = { Name: 'local', Options: { type: 'none', o: 'bind', device } };
+      const VolumeOptions = { DriverConfig, NoCopy: numericUser(task.User) !== undefined };
+      return { Type: 'volume' as const, Target, VolumeOptions };
+    }),
+  ];
+  const byPath = new Map(all.map((mount) => [containerPathOf(mount.Target), mount]));
+  return {
+    ...task,
+    Env: [...(task.Env ?? []), ...run.env],
+    Labels: { [label]: 'true' },
+    Tty: false,
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: {
+      ...task.HostConfig,
+      NetworkMode: 'none',
+      LogConfig: { Type: 'local', Config: {} },
+      Mounts: [...byPath].filter(isShown).map(([, mount]) => mount),
+    },
+  };
+}
+
+/** The ids of a `user` such as `1000:1000`, unless that is root. The caller gives the directories to such a user, whom the image may not know. */
+export function numericUser(user = ''): { readonly uid: number; readonly gid: number } | undefined {
+  const [, uid, gid = '0'] = /^([1-9]\d*)(?::(\d+))?$/.exec(user) ?? [];
+  return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid) };
+}
