@@ -26,6 +26,7 @@ import { imagePins } from './tables/image-pins.ts';
 import { pulledImages } from './tables/pulled-images.ts';
 import { maintenances } from './tables/maintenances.ts';
 import { logPurges } from './tables/log-purges.ts';
+import { nodeCopies } from './tables/node-copies.ts';
 
 type TableName = Exclude<keyof typeof Table, 'tableUnspecified'>;
 
@@ -57,6 +58,7 @@ interface Registry {
   readonly maintenances: typeof maintenances;
   readonly incidents: typeof incidents;
   readonly logPurges: typeof logPurges;
+  readonly nodeCopies: typeof nodeCopies;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -89,6 +91,7 @@ const registry: Registry = {
   maintenances,
   incidents,
   logPurges,
+  nodeCopies,
   services,
   tasks,
 };

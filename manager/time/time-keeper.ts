@@ -24,6 +24,7 @@ const timeStepsLevel = 5;
 /** The tables that can hold a host's own time: from a job that ran during a step, or from a state below `timeStepsLevel`. */
 const jobTables = [
   Table.volumes,
+  Table.nodeCopies,
   Table.backupRepositories,
   Table.stacks,
   Table.certificates,

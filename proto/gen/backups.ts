@@ -601,6 +601,8 @@ export interface BackUpVolumeJob {
   readonly sharesPause: boolean;
   /** `PASS_PAUSE` and `PASS_FLUSH` may end with `BackupResult.stop_reason`. */
   readonly mayStop: boolean;
+  /** The node's own copy of a per-node or device volume, which is no home. `PASS_STOPPED` waits until its containers have ended. */
+  readonly ofCopy: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -624,6 +626,7 @@ export function newBackUpVolumeJob(fields: Partial<BackUpVolumeJob> = {}): BackU
     partners: fields.partners ?? noItems,
     sharesPause: fields.sharesPause ?? false,
     mayStop: fields.mayStop ?? false,
+    ofCopy: fields.ofCopy ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -661,10 +664,11 @@ export function writeBackUpVolumeJob(writer: Writer, value: BackUpVolumeJob): vo
   for (const item of value.partners) writer.string(7130, item);
   if (value.sharesPause) writer.bool(7136, value.sharesPause);
   if (value.mayStop) writer.bool(7280, value.mayStop);
+  if (value.ofCopy) writer.bool(7440, value.ofCopy);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180, 330, 890, 891, 892, 910];
+const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180, 330, 890, 891, 892, 910, 930];
 
 export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
   const value: Draft<BackUpVolumeJob> = {
@@ -684,6 +688,7 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
     partners: noItems,
     sharesPause: false,
     mayStop: false,
+    ofCopy: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -739,6 +744,9 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
         break;
       case 7280:
         value.mayStop = reader.bool('mayStop');
+        break;
+      case 7440:
+        value.ofCopy = reader.bool('ofCopy');
         break;
       default:
         unknown = reader.skip(tag, backUpVolumeJobFields, unknown);
@@ -1487,6 +1495,12 @@ export interface RestoreVolumeJob {
   readonly load: DumpLoading | undefined;
   /** Without `load`: why a dump cannot be loaded. */
   readonly loadRefusal: string;
+  /** As in `BackUpVolumeJob`. The swap waits until the containers have ended. */
+  readonly ofCopy: boolean;
+  /** The volume is on a local device, which is restored like a host path. `stage` waits as the swap would, and needs none. */
+  readonly isDevice: boolean;
+  /** The driver's options for such a volume, if the node has to create it. */
+  readonly options: ReadonlyMap<string, string>;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1511,6 +1525,9 @@ export function newRestoreVolumeJob(fields: Partial<RestoreVolumeJob> = {}): Res
     sizeBytes: fields.sizeBytes ?? 0,
     load: fields.load,
     loadRefusal: fields.loadRefusal ?? '',
+    ofCopy: fields.ofCopy ?? false,
+    isDevice: fields.isDevice ?? false,
+    options: fields.options ?? noEntries,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1549,10 +1566,13 @@ export function writeRestoreVolumeJob(writer: Writer, value: RestoreVolumeJob): 
     writer.finish(mark);
   }
   if (value.loadRefusal !== '') writer.string(7210, value.loadRefusal);
+  if (value.ofCopy) writer.bool(7440, value.ofCopy);
+  if (value.isDevice) writer.bool(7448, value.isDevice);
+  writer.stringMap(7458, value.options);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330, 820, 821, 822, 823, 900, 901];
+const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330, 820, 821, 822, 823, 900, 901, 930, 931, 932];
 
 export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
   const value: Draft<RestoreVolumeJob> = {
@@ -1573,6 +1593,9 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
     sizeBytes: 0,
     load: undefined,
     loadRefusal: '',
+    ofCopy: false,
+    isDevice: false,
+    options: noEntries,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1631,6 +1654,15 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
       }
       case 7210:
         value.loadRefusal = reader.string('loadRefusal');
+        break;
+      case 7440:
+        value.ofCopy = reader.bool('ofCopy');
+        break;
+      case 7448:
+        value.isDevice = reader.bool('isDevice');
+        break;
+      case 7458:
+        value.options = reader.stringEntry('options', value.options);
         break;
       default:
         unknown = reader.skip(tag, restoreVolumeJobFields, unknown);

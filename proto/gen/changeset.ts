@@ -930,6 +930,7 @@ export type CreateObject =
   | { readonly kind: 'variableSet'; readonly value: VariableSet }
   | { readonly kind: 'imagePin'; readonly value: ImagePin }
   | { readonly kind: 'keptObject'; readonly value: KeptObject }
+  | { readonly kind: 'nodeCopy'; readonly value: Volume }
   | { readonly kind: 'pulledImage'; readonly value: PulledImage }
   | { readonly kind: 'maintainedStack'; readonly value: MaintainedStack }
   | { readonly kind: 'incident'; readonly value: Incident }
@@ -1107,6 +1108,12 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'nodeCopy': {
+      const mark = writer.begin(7450);
+      writeVolume(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case 'pulledImage': {
       const mark = writer.begin(7682);
       writePulledImage(writer, value.object.value);
@@ -1137,7 +1144,7 @@ export function writeCreate(writer: Writer, value: Create): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200, 570, 900, 930, 960, 1120, 1130, 1140];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200, 570, 900, 930, 931, 960, 1120, 1130, 1140];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -1291,6 +1298,12 @@ export function readCreate(reader: Reader): Create {
         reader.leave(outerEnd);
         break;
       }
+      case 7450: {
+        const outerEnd = reader.enter('nodeCopy');
+        value.object = { kind: 'nodeCopy', value: readVolume(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       case 7682: {
         const outerEnd = reader.enter('pulledImage');
         value.object = { kind: 'pulledImage', value: readPulledImage(reader) };
@@ -1429,6 +1442,7 @@ export type PutValue =
   | { readonly kind: 'releaseVariables'; readonly value: VariableRecord }
   | { readonly kind: 'stackTags'; readonly value: StackTags }
   | { readonly kind: 'imagePinSpec'; readonly value: ImagePinSpec }
+  | { readonly kind: 'nodeCopyBackups'; readonly value: BackupState }
   | { readonly kind: 'pulledImageStatus'; readonly value: PulledImageStatus }
   | { readonly kind: 'maintenance'; readonly value: Maintenance }
   | { readonly kind: 'incidentRecord'; readonly value: IncidentRecord }
@@ -1749,6 +1763,12 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'nodeCopyBackups': {
+      const mark = writer.begin(7450);
+      writeBackupState(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case 'pulledImageStatus': {
       const mark = writer.begin(7682);
       writePulledImageStatus(writer, value.value.value);
@@ -1785,7 +1805,7 @@ export function writePut(writer: Writer, value: Put): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210, 550, 570, 571, 841, 900, 960, 1120, 1130, 1131, 1140];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210, 550, 570, 571, 841, 900, 931, 960, 1120, 1130, 1131, 1140];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -2080,6 +2100,12 @@ export function readPut(reader: Reader): Put {
       case 7202: {
         const outerEnd = reader.enter('imagePinSpec');
         value.value = { kind: 'imagePinSpec', value: readImagePinSpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7450: {
+        const outerEnd = reader.enter('nodeCopyBackups');
+        value.value = { kind: 'nodeCopyBackups', value: readBackupState(reader) };
         reader.leave(outerEnd);
         break;
       }

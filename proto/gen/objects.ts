@@ -69,6 +69,7 @@ export const Table = {
   maintenances: 1120,
   incidents: 1130,
   logPurges: 1140,
+  nodeCopies: 931,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -133,6 +134,8 @@ export function tableName(table: number): string {
       return 'incidents';
     case 1140:
       return 'logPurges';
+    case 931:
+      return 'nodeCopies';
     default:
       return String(table);
   }
@@ -2927,6 +2930,8 @@ export interface VolumeInventory {
   readonly checkpoints: readonly CheckpointCopy[];
   /** The `optionsChecksum` of those `device_volumes` that have the driver `local`. Since 0.8.0. */
   readonly deviceOptions: ReadonlyMap<string, string>;
+  /** Those `device_volumes` whose data is on this node, each with the path that it binds, or no text for a disk. Since 0.8.0. */
+  readonly localDevices: ReadonlyMap<string, string>;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2942,6 +2947,7 @@ export function newVolumeInventory(fields: Partial<VolumeInventory> = {}): Volum
     databasesSetAside: fields.databasesSetAside ?? noItems,
     checkpoints: fields.checkpoints ?? noItems,
     deviceOptions: fields.deviceOptions ?? noEntries,
+    localDevices: fields.localDevices ?? noEntries,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2979,10 +2985,11 @@ export function writeVolumeInventory(writer: Writer, value: VolumeInventory): vo
     writer.finish(mark);
   }
   writer.stringMap(6410, value.deviceOptions);
+  writer.stringMap(7442, value.localDevices);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeInventoryFields: readonly number[] = [1, 2, 3, 4, 760, 761, 800, 801];
+const volumeInventoryFields: readonly number[] = [1, 2, 3, 4, 760, 761, 800, 801, 930];
 
 export function readVolumeInventory(reader: Reader): VolumeInventory {
   const value: Draft<VolumeInventory> = {
@@ -2994,6 +3001,7 @@ export function readVolumeInventory(reader: Reader): VolumeInventory {
     databasesSetAside: noItems,
     checkpoints: noItems,
     deviceOptions: noEntries,
+    localDevices: noEntries,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3031,6 +3039,9 @@ export function readVolumeInventory(reader: Reader): VolumeInventory {
       }
       case 6410:
         value.deviceOptions = reader.stringEntry('deviceOptions', value.deviceOptions);
+        break;
+      case 7442:
+        value.localDevices = reader.stringEntry('localDevices', value.localDevices);
         break;
       default:
         unknown = reader.skip(tag, volumeInventoryFields, unknown);

@@ -34,7 +34,7 @@ export const riskKinds = {
     until: 'the volume is removed',
   },
   'volume-no-home': {
-    when: 'A service writes to storage that Shoal cannot back up, because it does not track [which node has the data](volumes.md#which-mounts-have-a-home). That is a `per-node` volume, a volume on a local device, or a host path that Shoal does not treat as a volume.',
+    when: "A service writes to storage that Shoal cannot back up, because it does not track [which node has the data](volumes.md#which-mounts-have-a-home). That is a host path that Shoal does not treat as a volume, a plugin's volume on the node, or a local device with a template in its volume's name.",
     until: 'the service is removed',
   },
   'repository-in-cluster': {

@@ -74,6 +74,8 @@ export interface BackupStatus {
   readonly Served: number;
   /** In the response to a request: the other volumes that the backup takes at the same moment. */
   readonly With?: readonly string[] | undefined;
+  /** In the response to a request for a volume with a copy on each node: `Requested` of each, by `VOLUME@NODE`. */
+  readonly Requests?: Readonly<Record<string, number>> | undefined;
   /** The latest backup that succeeded. */
   readonly Last?:
     | {
@@ -166,7 +168,7 @@ export interface RestoreResponse {
   readonly Consequences: readonly string[];
   /** True if the restore replaces data, and the node keeps that until a prune. */
   readonly KeepsReplaced?: boolean | undefined;
-  /** Empty after a dry run. */
+  /** Empty after a dry run, and for a node's copy, whose restore has ended with the response. */
   readonly OperationID: string;
 }
 

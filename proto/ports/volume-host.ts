@@ -25,6 +25,8 @@ export interface HostVolume {
   readonly isEmpty: boolean;
   /** True when the daemon has no access to the engine's directories, so it cannot keep a record. */
   readonly isHidden?: boolean;
+  /** The directory is that of a local device, outside the engine's files. */
+  readonly isDevice?: boolean;
   /** The contents that restores have replaced, oldest first. Removing the volume deletes them. Absent if there are none. */
   readonly replaced?: readonly { readonly id: string; readonly directory: string }[];
 }
@@ -52,7 +54,12 @@ export interface DeviceVolume {
   readonly mapsHostPath: boolean;
   /** Absent for a plugin's volume, whose options the engine may not know. */
   readonly optionsChecksum?: string | undefined;
+  /** See `VolumeInventory.localDevices`. Absent if the data is not on the node. */
+  readonly localPath?: string | undefined;
 }
+
+/** Its directory has the device's files until it is disposed of. */
+export interface OpenDevice extends HostVolume, AsyncDisposable {}
 
 /** The volumes of a node's engine and the files behind them. Methods throw `ShoalError`s with a message for users. */
 export interface VolumeHost {
@@ -63,6 +70,8 @@ export interface VolumeHost {
   list(signal: AbortSignal): Promise<readonly HostVolume[]>;
   /** The volumes that have a `device` option or another driver, which `list` leaves out. */
   deviceVolumes(signal: AbortSignal): Promise<readonly DeviceVolume[]>;
+  /** Undefined unless the volume is on a local device. The caller holds the volume. */
+  openDevice?(name: string, signal: AbortSignal): Promise<OpenDevice | undefined>;
   /** See `DeviceVolume`. False if there is no such volume. */
   mapsHostPath(name: string, signal: AbortSignal): Promise<boolean>;
   /** Undefined if there is no such volume or directory. @throws ShoalError `failedPrecondition` for a volume of another kind */

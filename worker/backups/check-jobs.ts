@@ -48,7 +48,11 @@ export async function runCheckJob(
   const { name } = job.value;
   if (job.kind === 'testRestore') {
     const snapshot = describeSnapshot(await findSnapshot(repository, job.value.snapshot, signal));
-    const volume = name === '' ? undefined : await parts.copies.host.find(name, signal);
+    // The files of a device are not compared.
+    const volume =
+      name === ''
+        ? undefined
+        : await unlessCode('failedPrecondition', parts.copies.host.find(name, signal));
     return newBackupResult({ difference: await checker.testRestore(snapshot, volume, signal) });
   }
   const run = async (hold: { readonly signal: AbortSignal }): Promise<BackupResult> =>

@@ -161,8 +161,8 @@ export class TreeBackup {
       const source = { directory: shadow.path, parentId, isCopy: true };
       const saved = await this.#saveTree(source, 'uploading', signal);
       // The engine removes the copy with its volume, and restic skips files that have vanished.
-      const { name } = volume;
-      if ((await this.#parts.copies.host.find(name, signal)) === undefined)
+      const { name, isDevice } = volume;
+      if (!isDevice && (await this.#parts.copies.host.find(name, signal)) === undefined)
         throw new ShoalError('notFound', `${name} was removed during the backup`);
       this.#pause.pauseMethod = shadow.isClone ? PauseMethod.pauseClone : PauseMethod.pauseCopy;
       return saved;

@@ -8,7 +8,7 @@ import {
   type BackUpVolumeJob,
   type ResticRepository,
 } from '../../proto/gen/backups.ts';
-import { isLiveAt, type Generation } from '../volumes/local-copies.ts';
+import { awaitStop, isLiveAt, type Generation } from '../volumes/local-copies.ts';
 import { isHostPath } from '../volumes/users.ts';
 import { dumpFileName, refuseEmpty } from './dump-content.ts';
 import { strictCommand } from './strict-command.ts';
@@ -41,17 +41,22 @@ export class VolumeBackup {
 
   run(access: ResticRepository, job: BackUpVolumeJob, stream: ByteStream): Promise<BackupResult> {
     const { copies } = this.#parts;
-    const options = { activity: 'backing up', preempt: false };
+    const stops = job.ofCopy && job.pass === BackupPass.passStopped;
+    const options = { activity: 'backing up', preempt: stops };
     return copies.hold(job.name, options, stream.signal, async (hold) => {
-      const volume = await settledHome(this.#parts, job, hold.signal);
+      if (stops) await awaitStop(this.#parts, job.name, hold);
+      await using device = job.ofCopy
+        ? await copies.host.openDevice?.(job.name, hold.signal)
+        : undefined;
+      const volume = device ?? (await settledHome(this.#parts, job, hold.signal));
       const run = { repository: this.#parts.repository(access), volume, hold };
       if (job.pass === BackupPass.passCommand) return await this.#storeOutput(run, job);
       const { unsaved, stopReason } = await this.#pending.save(job, volume, hold.signal);
       if (stopReason !== undefined) return newBackupResult({ stopReason });
       if (job.pass === BackupPass.passFlush)
         return { ...(await this.#flush(access, run)), unsaved };
-      const paths = isHostPath(job.name) ? copies.host.paths : undefined;
-      await using pinned = paths && (await paths.pin(job.name, hold.signal));
+      const paths = isHostPath(job.name) || device ? copies.host.paths : undefined;
+      await using pinned = paths && (await paths.pin(volume.directory, hold.signal));
       const tree = { ...run, volume: { ...volume, directory: pinned?.path ?? volume.directory } };
       const backup = job.sharesPause
         ? this.#sharing(tree, job.set, stream)
@@ -124,12 +129,12 @@ export class VolumeBackup {
 /** Finds a held copy for reading. It need not be marked yet. @throws ShoalError if it is missing or outdated */
 export async function settledHome(
   { copies, files }: Pick<VolumeBackupParts, 'copies' | 'files'>,
-  home: Generation & { readonly name: string },
+  home: Generation & { readonly name: string; readonly ofCopy?: boolean },
   signal: AbortSignal,
 ): Promise<HostVolume> {
   const volume = await copies.host.find(home.name, signal);
   if (!volume) throw new ShoalError('notFound', `${home.name} does not exist on the node`);
-  isLiveAt(volume, home);
+  if (!home.ofCopy) isLiveAt(volume, home);
   if (!isHostPath(home.name)) await files.settle(volume);
   return volume;
 }

@@ -3,6 +3,7 @@ import { lastingRefusal, refused, ShoalError } from '../../common/pure/errors.ts
 import type { BackupSnapshot, DumpLoading, RestoreVolumeJob } from '../../proto/gen/backups.ts';
 import { CopyState } from '../../proto/gen/objects.ts';
 import {
+  awaitStop,
   isLiveAt,
   usedBy,
   type CopyRepair,
@@ -10,7 +11,7 @@ import {
   type LocalCopies,
 } from '../volumes/local-copies.ts';
 import { isHostPath } from '../volumes/users.ts';
-import type { BackupFiles, PathFiles, Repository, StoredSnapshot } from './port.ts';
+import type { BackupFiles, PathFiles, PathTarget, Repository, StoredSnapshot } from './port.ts';
 import { asTagValue, describeSnapshot, factOf, findSnapshot, validTag } from './snapshots.ts';
 import { refuseEmpty } from './dump-content.ts';
 import { isClash, loadDump, type DumpLoadParts } from './dump-load.ts';
@@ -21,6 +22,7 @@ import type { ShadowCopies } from './shadow-port.ts';
 import { noSnapshot } from './port.ts';
 import { replacedAtMs } from '../../common/pure/backups/replaced-content.ts';
 import { readKept } from './kept-data.ts';
+import { unlessCode } from '../../common/run/failures.ts';
 
 /** Writes a volume's new content as the only entry of `target`. */
 type Fill = (target: string, hold: Pick<Hold, 'signal' | 'report'>) => Promise<void>;
@@ -56,7 +58,8 @@ export class VolumeRestore {
     signal: AbortSignal,
   ): Promise<BackupSnapshot> {
     // An outdated request must not preempt anything.
-    const existing = isHostPath(job.name) ? undefined : await this.#target(job, signal);
+    const existing =
+      isHostPath(job.name) || job.isDevice ? undefined : await this.#target(job, signal);
     const staged = existing && (await this.#parts.files.staged(existing));
     const wanted = staged?.operationId === job.operationId ? staged.snapshotId : job.snapshot;
     const stored = await readSnapshot(repository, wanted, signal);
@@ -114,7 +117,7 @@ export class VolumeRestore {
     await copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
       const { volume, isSwapped } = await this.#stagedTarget(job, hold.signal);
       if (!isSwapped) {
-        await hold.excludeContainers();
+        await (job.ofCopy ? awaitStop(this.#parts, job.name, hold) : hold.excludeContainers());
         await this.#checkReplaceable(volume, job, hold.signal);
         // A stale copy stays a source for `recover --from stale` until here.
         if (job.recover) await this.#markIncoming(volume, job, hold.signal);
@@ -232,8 +235,10 @@ export class VolumeRestore {
     const { copies, files, paths } = this.#parts;
     return copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
       const { signal } = hold;
-      if (isHostPath(job.name))
-        return await paths.stage(job, sizeBytes, (target) => fill(target, hold), signal);
+      const stagePath = (at: PathTarget): Promise<void> =>
+        paths.stage(at, sizeBytes, (target) => fill(target, hold), signal);
+      if (isHostPath(job.name)) return await stagePath(job);
+      if (job.isDevice) return await this.#fillDevice(job, hold, stagePath);
       const existing = await this.#target(job, signal);
       if (existing !== undefined) await this.#checkReplaceable(existing, job, signal);
       const foreign = await copies.foreignUser(job.name, signal);
@@ -268,6 +273,28 @@ export class VolumeRestore {
       await hold.excludeContainers();
       await paths.place(job, hold.signal);
     });
+  }
+
+  /** Nothing keeps a container from the staged files, so the tasks stop first, and the files go in place at once. */
+  async #fillDevice(
+    job: RestoreVolumeJob,
+    hold: Hold,
+    stage: (target: PathTarget) => Promise<void>,
+  ): Promise<void> {
+    const { copies, paths } = this.#parts;
+    const { name, labels, options } = job;
+    const { signal } = hold;
+    // The host creates a missing volume, and then refuses to describe it.
+    await unlessCode(
+      'failedPrecondition',
+      copies.host.create(name, Object.fromEntries(labels), signal, Object.fromEntries(options)),
+    );
+    await using device = await copies.host.openDevice?.(name, signal);
+    if (device === undefined) throw refused(`volume ${name} on the node is not on a local device`);
+    await awaitStop(this.#parts, name, hold);
+    const target = { ...job, name: device.directory };
+    await stage(target);
+    await paths.place(target, signal);
   }
 
   /** Returns the node's copy, if it has one. Throws for a host path and for an outdated request. */

@@ -188,6 +188,13 @@ export class Inventory {
           .map(({ name }) => name)
           .toSorted()
           .slice(0, deviceVolumesMax);
+      const mapOf = (field: 'optionsChecksum' | 'localPath'): Map<string, string> =>
+        new Map(
+          namesOf(devices).flatMap((name) => {
+            const value = devices.find((one) => one.name === name)?.[field];
+            return value === undefined ? [] : [[name, value] as const];
+          }),
+        );
       const setAside = this.#parts.host.databases
         ? await this.#parts.host.databases.setAside(signal)
         : [];
@@ -198,12 +205,8 @@ export class Inventory {
         databases: this.#parts.databases?.seen ?? [],
         databasesSetAside: setAside.slice(0, setAsideMax),
         deviceVolumes: namesOf(devices),
-        deviceOptions: new Map(
-          namesOf(devices).flatMap((name) => {
-            const checksum = devices.find((one) => one.name === name)?.optionsChecksum;
-            return checksum === undefined ? [] : [[name, checksum] as const];
-          }),
-        ),
+        deviceOptions: mapOf('optionsChecksum'),
+        localDevices: mapOf('localPath'),
         hostPathVolumes: namesOf(devices.filter(({ mapsHostPath }) => mapsHostPath)),
       });
     } catch (error) {

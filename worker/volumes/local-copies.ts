@@ -1,4 +1,5 @@
 import { rootOfMapping, type RemappedRoot } from '../../common/pure/volumes/id-mapping.ts';
+import type { Clock } from '../../common/ports/clock.ts';
 import type { DiskRoom } from '../../common/ports/disk-room.ts';
 import type {
   HostVolume,
@@ -13,6 +14,7 @@ import { CopyState, type CopyRecord } from '../../proto/gen/objects.ts';
 import { newCopyActivity, type CopyActivity } from '../../proto/gen/volumes.ts';
 import { foreignUsers, isTaskOf, mounts } from './users.ts';
 import { lacksData } from '../../common/pure/volumes/vanished-data.ts';
+import { errorOf } from '../../common/run/failures.ts';
 
 export interface LocalCopiesParts {
   readonly nodeId: string;
@@ -217,6 +219,17 @@ export class LocalCopies {
     if (user !== undefined) throw usedBy(name, user.containerName);
     holder.group.signal.throwIfAborted();
   }
+}
+
+/** Like `hold.excludeContainers`, but waits for the containers that a manager is stopping. */
+export async function awaitStop(
+  { copies, clock }: { readonly copies: LocalCopies; readonly clock: Clock },
+  name: string,
+  hold: Hold,
+): Promise<void> {
+  const foreign = await copies.foreignUser(name, hold.signal);
+  if (foreign !== undefined) throw usedBy(name, foreign);
+  while (await errorOf(hold.excludeContainers(), hold.signal)) await clock.sleep(250, hold.signal);
 }
 
 export function usedBy(name: string, containerName: string): ShoalError {

@@ -120,7 +120,7 @@ export class StartGuard {
       const text = `the copy of volume ${name} on this node ${reason}: see "shoal volume prune"`;
       return { kind: 'refuse', message: text };
     }
-    const isUnsettled = found.record !== undefined && (await repair?.isNeeded(found, signal));
+    const isUnsettled = await repair?.isNeeded(found, signal);
     return isUnsettled === true ? { kind: 'wait', message } : undefined;
   }
 

@@ -3,6 +3,7 @@ import { Option } from 'commander';
 import { s3KeysHelp } from '../../../common/pure/backups/s3-keys.ts';
 import { addBackupCheckVerbs } from './backup-check-options.ts';
 import type { OutputFlags } from '../context.ts';
+import type { BackupFlags } from './volume-backups.ts';
 import type { RestoreFlags } from './volume-restore.ts';
 import type { RepositoryFlags } from './repository.ts';
 import type { CliCommand, RunBody } from '../../verbs.ts';
@@ -14,14 +15,13 @@ export function addVolumeBackupVerbs(group: CliCommand, run: RunBody): void {
     .command('backup')
     .description('back up a volume now, as the shoal.backup.* labels of its service say')
     .argument('<volume>', 'name or host path')
+    .option('--node <name>', "back up only this node's copy of a per-node or device volume")
     .option('-d, --detach', 'do not wait for the backup')
     .option('--cancel', 'cancel a backup that is yet to stop the tasks')
-    .action(
-      async (name: string, flags: { readonly detach?: boolean; readonly cancel?: boolean }) => {
-        const { runVolumeBackup } = await import('./volume-backups.ts');
-        await run((context, signal) => runVolumeBackup(context, { name, flags }, signal));
-      },
-    );
+    .action(async (name: string, flags: BackupFlags) => {
+      const { runVolumeBackup } = await import('./volume-backups.ts');
+      await run((context, signal) => runVolumeBackup(context, { name, flags }, signal));
+    });
   group
     .command('snapshots')
     .description("list a volume's backups, the oldest first")

@@ -14,38 +14,52 @@ import type { ExportQuery } from '../../../proto/http/volume-archives.ts';
 import { withBytes } from '../../../common/pure/text/progress-text.ts';
 import { printEveryMs } from '../live-lines.ts';
 import { checkedAt } from './kept-id.ts';
+import { copyName, isCopyName, volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 
 interface SnapshotRef {
   readonly name: string;
   readonly snapshot: string | undefined;
 }
 
+export interface BackupFlags {
+  readonly detach?: boolean;
+  readonly cancel?: boolean;
+  readonly node?: string;
+}
+
 /** `volume backup` */
 export async function runVolumeBackup(
   context: CommandContext,
-  {
-    name,
-    flags,
-  }: {
-    readonly name: string;
-    readonly flags: { readonly detach?: boolean; readonly cancel?: boolean };
-  },
+  { name: volume, flags }: { readonly name: string; readonly flags: BackupFlags },
   signal: AbortSignal,
 ): Promise<void> {
+  const name = flags.node === undefined ? volume : copyName(volume, flags.node);
   const query = { name };
   if (flags.cancel === true) {
     await callRoute(context, 'POST /shoal/volumes/backup/cancel', { query }, signal);
     return context.out(`${printable(`Cancelled the backup of ${name}.`)}\n`);
   }
-  const { Requested, With = [] } = await callRoute(
-    context,
-    'POST /shoal/volumes/backup',
-    { query },
-    signal,
-  );
+  const {
+    Requested,
+    Requests,
+    With = [],
+  } = await callRoute(context, 'POST /shoal/volumes/backup', { query }, signal);
   if (With.length > 0)
     context.err(`${printable(`The backup also takes ${With.join(', ')}, at the same moment`)}.\n`);
   if (flags.detach === true) return;
+  const failures = [];
+  for (const request of Object.entries(Requests ?? { [name]: Requested }))
+    failures.push(...(await followBackup(context, request, signal)));
+  if (failures.length > 0) throw new CliError(failures.join('\n'));
+}
+
+/** Waits for a requested backup, and prints its result. Returns its failure, if any. */
+async function followBackup(
+  context: CommandContext,
+  [name, Requested]: readonly [string, number],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const query = { name };
   let askedMs = context.clock.nowMs();
   let work = 'backing up';
   const observe = async (): Promise<Observation<BackupStatus>> => {
@@ -67,11 +81,10 @@ export async function runVolumeBackup(
     Error: error,
   } = await waitFor(
     context,
-    { observe, advice: () => checkWith(`volume inspect ${name}`) },
+    { observe, advice: () => checkWith(`volume inspect ${volumeOfCopy(name)}`) },
     signal,
   );
-  if (Failed || Last === undefined)
-    throw new CliError(printable(`the backup of ${name} failed: ${error}`));
+  if (Failed || Last === undefined) return [printable(`the backup of ${name} failed: ${error}`)];
   if (error !== '') context.err(`WARNING: ${printable(error)}\n`);
   else if (NotPruned !== undefined)
     context.err(`NOTE: old snapshots and unused data were not removed: ${printable(NotPruned)}\n`);
@@ -90,6 +103,7 @@ export async function runVolumeBackup(
   if (Unsaved !== undefined) context.err(`WARNING: ${printable(Unsaved)}\n`);
   context.err(renderBackupCheck({ Verification, Unread }, name));
   if (StateBehind === true) await catchUpState(context, signal);
+  return [];
 }
 
 async function activityOf(
@@ -97,6 +111,7 @@ async function activityOf(
   name: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
+  if (isCopyName(name)) return undefined;
   const { Copies, Operation } = await getVolume(context, { name, measure: false }, signal);
   if (Operation?.Awaits) return `waiting for ${Operation.Awaits}`;
   const work = Copies.find(({ Activity }) => Activity)?.Activity;

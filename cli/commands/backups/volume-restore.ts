@@ -73,12 +73,13 @@ async function restore(
   await confirm(context, { consequences, question, yes: flags.yes }, signal);
   const { OperationID: operationId, KeepsReplaced } = await call(Snapshot.ID, false);
   if (flags.detach === true) return;
-  const volume = await followRestore(context, { name, operationId }, signal);
+  const volume = operationId && (await followRestore(context, { name, operationId }, signal));
   context.out(`${printable(`Restored volume ${name} on ${Node} from snapshot ${id}`)}.\n`);
   for (const { Name, Snapshot: from } of With)
     context.out(
       `${printable(`Restored volume ${Name} on ${Node} from snapshot ${shortSnapshot(from)}`)}.\n`,
     );
+  if (volume === '') return;
   nameServices(context, volume);
   if (KeepsReplaced === true) context.err(undoHint(name, volume.Copies));
 }

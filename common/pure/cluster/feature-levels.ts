@@ -45,6 +45,8 @@ export const featureLevel = {
   entryFields: 8,
   /** A recovery that gives up writes leaves an incident, which the notifiers announce. */
   announcedLosses: 8,
+  /** Each node's copy of a per-node or device volume is backed up. */
+  copyBackups: 8,
   /** A node pauses once for the backups of several volumes, and tags their snapshots as a set. */
   backupSets: 8,
 } as const;

@@ -29,6 +29,8 @@ import { shrinkWarning, snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { nodeAddresses, rehearsalWarnings } from './rehearsal.ts';
 import type { Survey, SurveyedVolume } from './survey.ts';
 import { migrationsAfter } from '../../stacks/data/rules/missed-jobs.ts';
+import { copyNamesOf } from '../rules/node-copies.ts';
+import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 
 /** A backup of a lower level, which 0.3.0 made, has no file trees. */
 const treeBackupsLevel = 4;
@@ -59,6 +61,7 @@ export function describeRestore(survey: Survey, setting: RestoreSetting): Cluste
     Parts: partsOfPlan(survey),
     Missing: [
       ...survey.volumes.flatMap((volume) => missingVolume(survey, volume)),
+      ...survey.copies.map(missingCopy),
       ...missingContents(survey),
       ...view.services().flatMap((service) => unnamedData(view, service)),
       ...servicesWithMounts(view).flatMap((service) => dataWithoutHome(view, service)),
@@ -139,6 +142,14 @@ function missingVolume(
   return [`${reason}${error && ` (${error})`}, so its services wait: ${remedy}`];
 }
 
+/** Several lost nodes may get the same successor, so a person says where each copy goes. */
+function missingCopy({ row, chosen, snapshots, error }: SurveyedVolume): string {
+  const what = `${describeVolume(volumeOfCopy(row.id))} of ${row.home.nodeName} starts empty`;
+  const id = (chosen ?? snapshots.at(-1))?.id.slice(0, 8);
+  if (id === undefined) return `${what}, and has no backup${error && ` (${error})`}`;
+  return `${what}: afterwards, run "shoal volume recover ${shellQuote(row.id)} --to NODE --from backup --snapshot ${id}"`;
+}
+
 function missingContents({ contents, state }: Survey): readonly string[] {
   const isOld = state.store.view.level < treeBackupsLevel;
   const lacking = contents.filter(({ snapshot }) => snapshot === undefined);
@@ -166,15 +177,18 @@ function unnamedData(view: StoreView, service: ServiceRow): readonly string[] {
 
 function dataWithoutHome(view: StoreView, service: ServiceRow): readonly string[] {
   const { spec } = service.current;
+  const hasCopies = (name: string): boolean => copyNamesOf(view, name).length > 0;
   const volumes = slotUsesOf(view, service)
     .flatMap(({ uses }) => uses)
     .filter((use) => volumeRow(view, use.name) === undefined || !(isBound(use) || use.isReadOnly))
+    .filter(({ name }) => !hasCopies(name))
     .map(
       ({ name }) =>
         `${describeVolume(name)} of ${spec.name} is per-node data, which has no backup: it starts empty`,
     );
   const homed = homedPaths(spec);
   const paths = (spec.task?.container?.mounts ?? [])
+    .filter(({ source }) => !hasCopies(source))
     .flatMap(hostDataOf)
     .filter((source) => !homed.some((path) => `${source}/`.startsWith(`${path}/`)))
     .map(

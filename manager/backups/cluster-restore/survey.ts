@@ -52,6 +52,8 @@ interface ChosenState extends StoredState {
 
 export interface Survey extends ChosenState {
   readonly volumes: readonly SurveyedVolume[];
+  /** The copies of per-node and device volumes. */
+  readonly copies: readonly SurveyedVolume[];
   readonly contents: readonly StoredContent[];
 }
 
@@ -79,12 +81,13 @@ export async function surveyLocation(
 ): Promise<Survey> {
   const { view } = stored.state.store;
   const list: ContentLocation['list'] = async (repository) => (await reader.list(repository)) ?? [];
-  const [volumes, contents] = await Promise.all([
-    surveyVolumes(reader, view),
+  const [volumes, copies, contents] = await Promise.all([
+    surveyVolumes(reader, view, view.rows(Table.volumes)),
+    surveyVolumes(reader, view, view.rows(Table.nodeCopies)),
     surveyContents(view, { ...reader, list }),
   ]);
   signal.throwIfAborted();
-  return { ...stored, volumes, contents };
+  return { ...stored, volumes, copies, contents };
 }
 
 async function listStates(reader: LocationReader): Promise<readonly BackupSnapshot[]> {
@@ -151,8 +154,8 @@ function onlyCluster(candidates: readonly StoredState[]): StoredState {
 async function surveyVolumes(
   reader: LocationReader,
   view: StoreView,
+  rows: readonly VolumeRow[],
 ): Promise<readonly SurveyedVolume[]> {
-  const rows = view.rows(Table.volumes);
   const waiting = rows.entries();
   const volumes: SurveyedVolume[] = [];
   const work = async (): Promise<void> => {

@@ -33,6 +33,7 @@ import { snapshotView } from '../volumes/backup-views.ts';
 import { findSnapshot } from '../volume-restore/restore-plan.ts';
 import { errorWithOutput } from '../rules/command-output.ts';
 import type { ControlParts } from '../../controlapi/control-parts.ts';
+import { oneTarget } from '../rules/node-copies.ts';
 
 const keepAliveMs = 10_000;
 const pollMs = 500;
@@ -76,7 +77,7 @@ export class CheckControl implements BackupCheckApi {
       throw refused(
         'a check may change the repository, so it runs neither during a restore of the cluster nor in a rehearsal',
       );
-    const target = cleanPath(name);
+    const target = oneTarget(this.#view, cleanPath(name));
     const node = checkingNode(this.#view, target, leaderNodeId());
     if (node === undefined) throw new ShoalError('unavailable', 'the cluster has no leader');
     const parts: RepositoryChecksParts = {

@@ -32,6 +32,7 @@ import {
   type SnapshotPathJob,
 } from '../../../proto/gen/backups.ts';
 import type { CheckpointCopy } from '../../../proto/gen/objects.ts';
+import { isCopyName, volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 
 /** Room for `limits.decodeElements` snapshots, or files with long paths. */
 const resultBytesMax = 33_554_432;
@@ -189,10 +190,17 @@ export class NodeBackupClient {
   }
 
   #open(job: BackupJob['job'], signal: AbortSignal): Promise<ByteStream> {
-    const request = encodeBackupJob({ repository: this.#repository, job });
+    const request = encodeBackupJob({ repository: this.#repository, job: forNode(job) });
     const target = { nodeId: this.#nodeId, handler: backupStream, request, isPatient: true };
     return this.#streams.openStream(target, signal);
   }
+}
+
+/** A node knows its own copy by the volume's name. */
+function forNode(job: BackupJob['job']): BackupJob['job'] {
+  if (job === undefined || !('name' in job.value) || !isCopyName(job.value.name)) return job;
+  const value = { ...job.value, name: volumeOfCopy(job.value.name), ofCopy: true };
+  return { ...job, value } as BackupJob['job'];
 }
 
 /** Reads from a job that the node has accepted, so that an error is the job's outcome. */

@@ -27,7 +27,6 @@ import {
 import { successAtLocation } from '../rules/backup-coverage.ts';
 import { clusterTarget, storedBackups } from '../rules/backups.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -41,6 +40,7 @@ import {
   volumeRepository,
 } from './repositories.ts';
 import { repeatable } from '../../leader/node-step.ts';
+import { backedUpRow } from '../rules/node-copies.ts';
 
 const ofCluster = { cluster: clusterRepository, images: imagesRepository, trees: treesRepository };
 
@@ -73,7 +73,7 @@ export function checkingNode(
   target: string,
   managerId: string,
 ): NodeRow | undefined {
-  const volume = volumeRow(view, target);
+  const volume = backedUpRow(view, target);
   const home = volume && homeNode(view, volume);
   return isReporting(home) ? home : view.node(asId<'node'>(managerId));
 }

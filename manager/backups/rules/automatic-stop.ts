@@ -6,7 +6,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
 import { containerDatabases } from '../../volumes/rules/databases/seen-databases.ts';
-import { slotsBoundTo } from '../../volumes/rules/users.ts';
+import { tasksMounting, slotsBoundTo } from '../../volumes/rules/users.ts';
 import { backupLabel, parseBackupMode } from './backup-labels.ts';
 import { backupMethod } from './backup-method.ts';
 
@@ -17,8 +17,12 @@ export function mayStop(view: StoreView, volume: VolumeRow): boolean {
   if (homeNode(view, volume)?.spec.availability === NodeAvailability.pause) return false;
   // The files that stand in for a failed dump are worth no outage.
   if (backupMethod(view, volume.id).mode === 'command') return false;
-  const isRuledOut = slotsBoundTo(view, volume.id).some(
-    ({ service }) =>
+  const tasks = tasksMounting(view, volume.id, volume.home.nodeId);
+  const isRuledOut = [
+    ...slotsBoundTo(view, volume.id).map(({ service }) => service),
+    ...tasks.flatMap(({ serviceId }) => view.service(serviceId) ?? []),
+  ].some(
+    (service) =>
       parseBackupMode(backupLabel(service.current.spec, BackupLabel.mode)) === 'pause' ||
       // The stop removes the container, and with it a database outside the volumes.
       containerDatabases(view, service).some(({ mount }) => mount === undefined),

@@ -13,11 +13,11 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { optsOut } from './backup-labels.ts';
 import { backupMethod, lacksFiles, type BackupMethod } from './backup-method.ts';
-import { backupRepository, backupSources, nextDueMs, withSchedule } from './backups.ts';
+import { sourceKey, backupRepository, backupSources, nextDueMs, withSchedule } from './backups.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { storageService } from './own-storage.ts';
-import { isHostPath } from '../../volumes/rules/policy.ts';
+import { cleanPath, isHostPath } from '../../volumes/rules/policy.ts';
 import { isDisposableVolume } from '../../volumes/rules/slots.ts';
 import { servicesWithMounts, slotUsesOf } from '../../volumes/rules/users.ts';
 import { expiringVolumes, rememberedVolumes } from '../../volumes/rules/previews.ts';
@@ -25,6 +25,8 @@ import { timeSlackMs } from '../../store/time/step-plan.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
 import { lacks } from '../../stacks/rules/stack-copy.ts';
+import { backedUpRows, copiedBy, deviceOn } from './node-copies.ts';
+import { copyName, volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 
 /** The wait before a first backup, in which a new database initializes and a user can opt out. */
 const firstBackupMs = 60_000;
@@ -73,9 +75,9 @@ interface User {
   readonly isReadOnly: boolean;
 }
 
-/** Lists every volume that has a home. */
+/** Lists every volume that has a home, and every node's copy. */
 export function backupCoverage(view: StoreView): readonly Coverage[] {
-  const volumes = view.rows(Table.volumes);
+  const volumes = backedUpRows(view);
   if (volumes.length === 0) return [];
   const sources = backupSources(view);
   const storage = storageService(view);
@@ -84,17 +86,24 @@ export function backupCoverage(view: StoreView): readonly Coverage[] {
     .flatMap((service) => slotUsesOf(view, service))
     .flatMap((slot) => slot.uses.filter(isBound).map((use) => ({ ...slot, ...use })))
     .toSorted((left, right) => Number(left.isReadOnly) - Number(right.isReadOnly));
-  const byVolume = Map.groupBy(uses, ({ name }) => name);
+  // No home has this slot, so a copy is never in one group with a home.
+  const ofCopy = { slot: -1, isReadOnly: false };
+  const ofCopies = servicesWithMounts(view).flatMap((service) =>
+    copiedBy(view, service).map((one) => ({ ...ofCopy, name: copyName(one, ''), service })),
+  );
+  const byVolume = Map.groupBy([...uses, ...ofCopies], ({ name }) => name);
   const expiring = expiringVolumes(view);
   const copies = view.rows(Table.stacks).filter(({ memory }) => lacks(memory.copy, 'backups'));
   return volumes.map((volume) => {
     const method = backupMethod(view, volume.id, sources);
-    const users = byVolume.get(volume.id) ?? [];
+    const users = byVolume.get(sourceKey(volume.id)) ?? [];
     const isCopy = copies.some((copy) => isOfCopy(view, copy, volume, users));
     const own = isCopy ? '' : (method.source?.schedule ?? '');
     // A backup would pause the server to which it uploads.
     const isStorage = users.some(({ service, isReadOnly }) => service === storage && !isReadOnly);
-    const usual = expiring.has(volume.id) ? 'preview' : exclusionOf(view, volume, users);
+    const usual = expiring.has(volumeOfCopy(volume.id))
+      ? 'preview'
+      : exclusionOf(view, volume, users);
     const exclusion = isStorage ? 'repository' : isCopy ? 'copy' : usual;
     const schedule = own || (exclusion === undefined ? byDefault : '');
     const services = [...new Set(users.map(({ service }) => service))];
@@ -122,8 +131,9 @@ function exclusionOf(
 ): Exclusion | undefined {
   const { id, home, backups } = volume;
   const writers = users.filter(({ isReadOnly }) => !isReadOnly);
-  if (isHostPath(id) && belongsToSystem(id)) return 'system';
-  if (`${backupRepository(view)?.spec.location}/`.startsWith(`${id}/`)) return 'repository';
+  const path = cleanPath(deviceOn(homeNode(view, volume), volumeOfCopy(id)) || id);
+  if (isHostPath(path) && belongsToSystem(path)) return 'system';
+  if (`${backupRepository(view)?.spec.location}/`.startsWith(`${path}/`)) return 'repository';
   if (users.length === 0 && isDisposableVolume(view, id)) return 'disposable';
   const isLost = home.vanishedAtMs > 0 || homeNode(view, volume) === undefined;
   if (users.length === 0 && isLost) return 'lost';
@@ -203,9 +213,9 @@ export function clusterSchedule(view: StoreView): WantedSchedule | undefined {
   const last = successAtLocation(view, row.backups);
   const isUrgent =
     last === undefined ||
-    view
-      .rows(Table.volumes)
-      .some(({ createdAtMs, backups }) => createdAtMs > last.atMs && backups?.success);
+    backedUpRows(view).some(
+      ({ createdAtMs, backups }) => createdAtMs > last.atMs && backups?.success,
+    );
   return { schedule: row.spec.clusterSchedule, isUrgent, isOptedOut: false };
 }
 

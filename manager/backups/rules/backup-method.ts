@@ -2,7 +2,7 @@
 import { seriesOf, type VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { BackupMode } from './backup-labels.ts';
-import { backupSources, type BackupSource } from './backups.ts';
+import { sourceKey, backupSources, type BackupSource } from './backups.ts';
 import { dumpedVolumes } from './dump-scope.ts';
 
 const extraSuffix = '-dump';
@@ -20,7 +20,7 @@ export function backupMethod(
   name: string,
   sources: ReturnType<typeof backupSources> = backupSources(view),
 ): BackupMethod {
-  const source = sources.get(name)?.[0];
+  const source = sources.get(sourceKey(name))?.[0];
   if (source?.mode !== 'command')
     return { mode: source?.mode ?? 'pause', hasExtraDump: false, source };
   // Another service may decide the mode of the database's volume.

@@ -6,6 +6,7 @@ import type { StoreView } from '../../store/view.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
 import { backupCoverage, type Coverage } from './backup-coverage.ts';
+import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
 
 /** Each volume of a set has its own restic at the same time. Further groups form another set. */
 const setVolumesMax = 12;
@@ -23,7 +24,12 @@ export function backupSetOf(view: StoreView, name: string): readonly Group[] {
     writers.map((slot) => `${slot} ${volume.home.nodeId}`),
   );
   const stacks = new Set(isCovered(own) ? stacksOf(own) : []);
+  // A service's replicas must not pause together, so a copy joins a set only if its service has a home on that node.
+  const homes = new Set(all.filter(({ volume }) => !isCopyName(volume.id)).flatMap(placesOf));
+  const isApart = (one: Coverage): boolean =>
+    isCopyName(one.volume.id) && !placesOf(one).some((place) => homes.has(place));
   const isMate = (one: Coverage): boolean =>
+    ![own, one].some(isApart) &&
     isCovered(one) &&
     one.schedule === own.schedule &&
     // Without a schedule, only the user decides which data is worth its upload.
@@ -54,6 +60,10 @@ export function withinLimit(groups: readonly Group[]): readonly Group[] {
 
 function isCovered({ schedule, exclusion }: Coverage): boolean {
   return schedule !== '' || exclusion === undefined;
+}
+
+function placesOf({ services, volume }: Coverage): readonly string[] {
+  return services.map(({ id }) => `${id} ${volume.home.nodeId}`);
 }
 
 function stacksOf({ services }: Coverage): readonly string[] {

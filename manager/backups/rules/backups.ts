@@ -23,13 +23,10 @@ import type { StoreView } from '../../store/view.ts';
 import { backupLabel, backupSettingsOf, type BackupSettings } from './backup-labels.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { parseRetention, widerRetention, type Retention } from './retention.ts';
-import {
-  servicesWithMounts,
-  slotUsesOf,
-  volumeRow,
-  type SlotUses,
-} from '../../volumes/rules/users.ts';
+import { servicesWithMounts, slotUsesOf, type SlotUses } from '../../volumes/rules/users.ts';
 import type { Draft } from '../../store/decider.ts';
+import { backedUpRow, copiedBy } from './node-copies.ts';
+import { copyName, isCopyName, volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 
 /** Stands for the cluster's own backup where a volume's name is expected. No volume or host path has this name. */
 export const clusterTarget = ':cluster';
@@ -65,8 +62,15 @@ export function backupSources(view: StoreView): ReadonlyMap<string, readonly Bac
         const known = byVolume.getOrInsert(name, []);
         if (known.at(-1)?.service !== source.service) known.push({ ...source, ...slot });
       }
+    for (const name of copiedBy(view, source.service))
+      byVolume.getOrInsert(copyName(name, ''), []).push({ ...source, slot: 0, uses: [] });
   }
   return byVolume;
+}
+
+/** The key of a row in `backupSources`. The copies of a volume share one. */
+export function sourceKey(id: string): string {
+  return isCopyName(id) ? copyName(volumeOfCopy(id), '') : id;
 }
 
 /** The retention that the volume's snapshots were promised; undefined before the first snapshot. */
@@ -86,7 +90,7 @@ export function hasOwnRetention({ schedule, service }: BackupSource): boolean {
 
 /** The retention of the next backup. It keeps what was promised and what any service asks for. */
 export function retentionInForce(view: StoreView, volume: VolumeRow): Retention {
-  const sources = backupSources(view).get(volume.id) ?? [];
+  const sources = backupSources(view).get(sourceKey(volume.id)) ?? [];
   const { defaultSchedule, defaultKeep } = backupRepository(view)?.spec ?? {};
   const byDefault = defaultRetention(view);
   const [first = 'all', ...others] = [
@@ -107,9 +111,10 @@ export interface StoredBackups {
 
 /** Undefined if the volume has no home, or the cluster no repository. */
 export function storedBackups(view: StoreView, target: string): StoredBackups | undefined {
-  const row = target === clusterTarget ? backupRepository(view) : volumeRow(view, target);
+  const row = target === clusterTarget ? backupRepository(view) : backedUpRow(view, target);
   if (row === undefined) return undefined;
-  const kind = target === clusterTarget ? 'clusterBackups' : 'volumeBackups';
+  const ofVolume = isCopyName(target) ? 'nodeCopyBackups' : 'volumeBackups';
+  const kind = target === clusterTarget ? 'clusterBackups' : ofVolume;
   const facet = { ...homeOf[kind], key: row.id };
   return {
     state: row.backups ?? newBackupState({}),

@@ -11,7 +11,6 @@ import { nodeName } from '../../specs/nodes/names.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { missingBackupNote } from '../rules/lost-backup.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -28,6 +27,9 @@ import { dumpNotes, filledByDumps } from './dump-restore.ts';
 import { deadlines } from '../../deadlines.ts';
 import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import type { ControlParts } from '../../controlapi/control-parts.ts';
+import { oneTarget, backedUpRow } from '../rules/node-copies.ts';
+import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
+import { planCopyRestore, restoreCopies } from './copy-restore.ts';
 
 /** How long the choice of a dry run serves the request that follows it. */
 const listingKeepMs = 60_000;
@@ -53,12 +55,14 @@ export class RestoreStarter {
 
   async begin(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse> {
     const { proposer, ownNodeId, newSetId, wallMs } = this.#parts;
-    const { Name: name, Snapshot: ref, To: to, Stack = '' } = request;
+    const { Snapshot: ref, To: to, Stack = '' } = request;
     if (!/^[\w.-]{0,128}$/.test(Stack)) throw invalid('invalid stack name');
     await proposer.barrier(context.signal);
+    const name = oneTarget(proposer.view, request.Name);
+    const isCopy = isCopyName(name);
     const target = { name, to, ownNodeId: ownNodeId() };
-    const { node } = planRestore(proposer.view, target);
-    const set = await this.#choose(node, request, context.signal);
+    const { node } = (isCopy ? planCopyRestore : planRestore)(proposer.view, target);
+    const set = await this.#choose(node, { ...request, Name: name }, context.signal);
     const [{ snapshot, snapshots }, ...others] = set;
     const filled = filledByDumps(proposer.view, set);
     const names = [...new Set([...set.map((one) => one.name), ...filled])];
@@ -66,11 +70,12 @@ export class RestoreStarter {
     for (const one of set) {
       refuseDamagedNewest(proposer.view, { name: one.name, ref }, one.snapshot, one.snapshots);
       // A host path may be on another disk than the volumes.
-      if (!isHostPath(one.name))
+      if (!isHostPath(one.name) && !isCopy)
         await this.#checkSpace(node, one.name, one.snapshot, context.signal);
     }
-    const id = request.DryRun ? '' : newSetId();
-    if (!request.DryRun) {
+    if (isCopy && !request.DryRun) await restoreCopies(this.#parts, context, node, set);
+    const id = request.DryRun || isCopy ? '' : newSetId();
+    if (id !== '') {
       await submitChange(this.#parts, context, (view) => {
         const startedAtMs = clusterNowMs(view, wallMs());
         const opsOf = (one: string): readonly Op[] => {
@@ -128,14 +133,15 @@ export class RestoreStarter {
     this.#chosen = undefined;
     const isRecent = last?.key === key && Math.abs(atMs - last.atMs) < listingKeepMs;
     if (isRecent && !DryRun && last.set[0].snapshot.id === ref) return last.set;
-    const note = missingBackupNote(view, volumeRow(view, name), node.id);
+    const note = missingBackupNote(view, backedUpRow(view, name), node.id);
     const set = await chooseSet(view, {
       name,
       nodeId: node.id,
       isAlone,
       isLatest: ref === '' || ref === 'latest',
       list: (one) => this.#parts.list(node, one, signal),
-      find: (all) => findSnapshot(all, { name, ref, note }),
+      find: (all) =>
+        findSnapshot(all, { name, ref, note, ...(isCopyName(name) && { content: 'files' }) }),
     });
     if (DryRun) this.#chosen = { key, atMs, set };
     return set;
@@ -167,7 +173,7 @@ export class RestoreStarter {
     { id, sizeBytes }: BackupSnapshot,
     signal: AbortSignal,
   ): Promise<void> {
-    const row = volumeRow(this.#parts.proposer.view, name);
+    const row = backedUpRow(this.#parts.proposer.view, name);
     const pair = row && restoredPair(row, node.id) && pairReportOf(node, row);
     // The reported use may predate a prune, so only the node judges the free part.
     if (pair?.isServing === true) {

@@ -2,8 +2,8 @@ import { refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { isSnapshotDamaged } from '../rules/backup-checks.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import type { StoreView } from '../../store/view.ts';
+import { backedUpRow } from '../rules/node-copies.ts';
 
 /** Refuses a newest snapshot that a check has found damaged. One that the user names is tried, because the storage may have recovered. */
 export function refuseDamagedNewest(
@@ -12,7 +12,7 @@ export function refuseDamagedNewest(
   newest: BackupSnapshot,
   all: readonly BackupSnapshot[],
 ): void {
-  const state = volumeRow(view, name)?.backups;
+  const state = backedUpRow(view, name)?.backups;
   if ((ref !== '' && ref !== 'latest') || !isSnapshotDamaged(state, newest.id)) return;
   const intact = all.findLast(
     ({ id, fileName }) => fileName === newest.fileName && !isSnapshotDamaged(state, id),

@@ -8,6 +8,8 @@ import { slotsUsing, volumeGroup, volumeRow } from '../../volumes/rules/users.ts
 import { snapshotOfSet, wholeSnapshots } from '../rules/snapshot-sets.ts';
 import { snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { planRestore, type RestorePlan } from './restore-plan.ts';
+import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
+import { planCopyRestore } from './copy-restore.ts';
 
 export interface SetMember {
   readonly name: string;
@@ -63,7 +65,8 @@ export function planMember(
   node: NodeRow,
 ): RestorePlan {
   try {
-    return planRestore(view, { name, to: node.id, ownNodeId: '', together: names });
+    const plan = isCopyName(name) ? planCopyRestore : planRestore;
+    return plan(view, { name, to: node.id, ownNodeId: '', together: names });
   } catch (error) {
     if (name === names[0] || !isShoalError(error)) throw error;
     throw refused(

@@ -33,7 +33,6 @@ import { wholeSnapshots } from '../rules/snapshot-sets.ts';
 import { whyReadOnly } from '../rules/location-owner.ts';
 import { cleanPath, describeVolume } from '../../volumes/rules/policy.ts';
 import { formatRetention } from '../rules/retention.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import { isStateBehind } from '../cluster/rules/stored-state.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
@@ -64,6 +63,7 @@ import { isSnapshotOf } from '../../store/tables/volumes.ts';
 import { missingBackupNote } from '../rules/lost-backup.ts';
 import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
 import { jobPartsOf, listSnapshots } from '../repository/node-jobs.ts';
+import { copyNamesOf, oneTarget, backedUpRow } from '../rules/node-copies.ts';
 
 const passwordBytes = 24;
 
@@ -148,7 +148,7 @@ export class BackupControl implements VolumeBackupApi {
   async status({ signal, scope }: RequestContext, given: string): Promise<BackupStatus> {
     await this.#parts.proposer.barrier(signal);
     const name = cleanPath(given);
-    const volume = volumeRow(this.#view, name);
+    const volume = backedUpRow(this.#view, name);
     if (volume === undefined || !ownsVolume(this.#view, scope, name)) throw noHome(name, scope);
     const keep = retentionInForce(this.#view, volume);
     const { mode, hasExtraDump } = backupMethod(this.#view, name);
@@ -169,19 +169,27 @@ export class BackupControl implements VolumeBackupApi {
       requireStorage(view);
       const readOnly = whyReadOnly(view);
       if (readOnly !== undefined) throw new ShoalError('failedPrecondition', readOnly);
-      const stored = volumeRow(view, name) && storedBackups(view, name);
-      if (stored === undefined || !ownsVolume(view, context.scope, name))
+      const copies = copyNamesOf(view, name);
+      const all = [name, ...copies].flatMap((id) => {
+        const stored = backedUpRow(view, id) && storedBackups(view, id);
+        if (stored === undefined) return [];
+        return { ...stored, id, state: { ...stored.state, requested: stored.state.requested + 1 } };
+      });
+      if (all[0] === undefined || !ownsVolume(view, context.scope, name))
         throw noHome(name, context.scope);
-      const state = { ...stored.state, requested: stored.state.requested + 1 };
-      const reason = reasonWith('backup requested', name);
-      const ops = [stored.put(state)];
+      const Requests = Object.fromEntries(all.map(({ id, state }) => [id, state.requested]));
       const [own = [], ...others] = backupSetOf(view, name);
       const With = withinLimit([own, ...others.filter((other) => joinsUnasked(view, other))])
         .flat()
         .map(({ volume }) => volume.id)
         .filter((other) => other !== name && ownsVolume(view, context.scope, other));
-      const result = { ...backupStatus(state), With };
-      return { reason, reads: [stored.read], claims: [], ops, result };
+      return {
+        reason: reasonWith('backup requested', name),
+        reads: all.map(({ read }) => read),
+        claims: [],
+        ops: all.map((one) => one.put(one.state)),
+        result: { ...backupStatus(all[0].state), With, ...(copies.length > 0 && { Requests }) },
+      };
     });
   }
 
@@ -205,10 +213,20 @@ export class BackupControl implements VolumeBackupApi {
         'permissionDenied',
         'a stack token sees only the snapshots of volumes that its stacks already have',
       );
+    const copies = backedUpRow(this.#view, name) ? [] : copyNamesOf(this.#view, name);
+    const lists = [name, ...copies].map((one) => this.#snapshotsOf(one, scope, signal));
+    return (await Promise.all(lists)).flat();
+  }
+
+  async #snapshotsOf(
+    name: string,
+    scope: RequestContext['scope'],
+    signal: AbortSignal,
+  ): Promise<readonly VolumeSnapshot[]> {
     const node = repositoryReader(this.#parts, name);
     const listed = await listSnapshots(this.#parts, { node, name }, signal);
     // An earlier volume of this name may have been another stack's.
-    const row = volumeRow(this.#view, name);
+    const row = backedUpRow(this.#view, name);
     const all = listed.filter(
       (one) => scope === undefined || (row !== undefined && isSnapshotOf(row, one)),
     );
@@ -223,7 +241,7 @@ export class BackupControl implements VolumeBackupApi {
       ...snapshotView(one),
       Incomplete: !whole.has(one) || undefined,
       Extra: isExtraDump(one) || undefined,
-      Damaged: isSnapshotDamaged(volumeRow(this.#view, name)?.backups, one.id) || undefined,
+      Damaged: isSnapshotDamaged(backedUpRow(this.#view, name)?.backups, one.id) || undefined,
       Warning: one === newest ? newestWarning(name, all, one) : undefined,
     }));
   }
@@ -260,16 +278,16 @@ export class BackupControl implements VolumeBackupApi {
     if (steps.includes('..') || path.includes('\0'))
       throw new ShoalError('invalidArgument', `${JSON.stringify(path)} is no path within a volume`);
     await this.#parts.proposer.barrier(signal);
-    const name = cleanPath(given);
     const wanted = newSnapshotPathJob({ path: steps.join('/'), isRecursive });
     if (content === 'files' && isLocalId(ref)) {
-      const kept = await findKept(this.#parts, { name, id: ref }, signal);
+      const kept = await findKept(this.#parts, { name: cleanPath(given), id: ref }, signal);
       const holder = jobNodeOf(keptNode(this.#view, kept));
       return { jobs: new NodeJobs(this.#jobParts, holder), value: { ...wanted, kept } };
     }
+    const name = oneTarget(this.#view, cleanPath(given));
     const node = repositoryReader(this.#parts, name);
     const snapshots = await listSnapshots(this.#parts, { node, name }, signal);
-    const note = missingBackupNote(this.#view, volumeRow(this.#view, name), node.id);
+    const note = missingBackupNote(this.#view, backedUpRow(this.#view, name), node.id);
     const snapshot = findSnapshot(snapshots, { name, ref, content, note });
     refuseDamagedNewest(this.#view, { name, ref }, snapshot, snapshots);
     const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
@@ -309,9 +327,9 @@ export class BackupControl implements VolumeBackupApi {
 function noHome(name: string, scope?: RequestContext['scope']): ShoalError {
   const why = scope
     ? "is not in this token's stacks, or has no home"
-    : 'has no home, so it has no backups';
+    : 'has no home, and no node has a copy with data to back up';
   return new ShoalError(
     'notFound',
-    `${describeVolume(name)} ${why}: see "shoal volume ls" for its full name, and the label shoal.volumes`,
+    `${describeVolume(name)} ${why}: see "shoal volume ls" for its full name`,
   );
 }

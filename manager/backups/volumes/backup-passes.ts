@@ -10,13 +10,13 @@ import { seriesOf, type VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { activeOperation, begunOperation } from '../../volumes/rules/changes.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import { arrivalOrResult, readResult } from '../repository/node-client.ts';
 import { NodeJobs, type JobNode, type NodeJobParts } from '../repository/node-jobs.ts';
 import { mayStop } from '../rules/automatic-stop.ts';
 import { distrustsParent } from '../rules/backup-checks.ts';
 import { backupMethod } from '../rules/backup-method.ts';
 import type { Seat } from './set-meeting.ts';
+import { backedUpRow } from '../rules/node-copies.ts';
 
 export interface PassParts extends NodeJobParts {
   readonly writer: Pick<LeaderWriter, 'nowMs'>;
@@ -131,7 +131,7 @@ export function isManual({ backups }: VolumeRow, nowMs: number): boolean {
 
 /** True when a move or a restore has taken the volume from a backup, which then starts again without counting as failed. */
 export function wasInterrupted(view: StoreView, before: VolumeRow): boolean {
-  const now = volumeRow(view, before.id);
+  const now = backedUpRow(view, before.id);
   const active = activeOperation(now);
   const isOther = active !== undefined && active.kind !== VolumeOperationKind.operationBackup;
   if (isOther && (begunOperation(now) || backupMethod(view, before.id).mode === 'stop'))

@@ -32,7 +32,6 @@ import {
   volumesOfOperation,
 } from '../../volumes/rules/changes.ts';
 import { formatRetention } from '../rules/retention.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import { runJobs, watchTables } from '../../leader/jobs.ts';
 import { isRehearsal, isRestoring } from '../../store/cluster-restore.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -50,6 +49,9 @@ import { wasInterrupted } from './backup-passes.ts';
 import { SetMeeting, type Seat } from './set-meeting.ts';
 import { deadlines } from '../../deadlines.ts';
 import { onVolumes, rulingOn } from '../../operations/ruling.ts';
+import { backedUpRow } from '../rules/node-copies.ts';
+import { trackCopies } from './copy-tracker.ts';
+import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
 
 /** The leader begins no set while it backs up this many volumes. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
 const maxVolumeBackups = 3;
@@ -65,6 +67,7 @@ const settleMs = 30_000;
 const watched: readonly Table[] = [
   Table.clusters,
   Table.volumes,
+  Table.nodeCopies,
   Table.services,
   Table.backupRepositories,
 ];
@@ -116,6 +119,7 @@ export class BackupScheduler {
     if (isRehearsal(this.#view)) return;
     using _ = watchTables(this.#parts.subscribe, watched, () => this.#changed.notify());
     await runJobs(signal, {
+      copies: (inner) => trackCopies(this.#parts.subscribe, this.#writer, inner),
       'backup schedule': async (inner, group) => {
         while (!inner.aborted) {
           for (const target of this.#targets()) await this.#storeSchedule(target, inner);
@@ -225,7 +229,7 @@ export class BackupScheduler {
   }
 
   #isWaiting(name: string): boolean {
-    return Boolean(activeOperation(volumeRow(this.#view, name))?.waitingSinceMs);
+    return Boolean(activeOperation(backedUpRow(this.#view, name))?.waitingSinceMs);
   }
 
   #meetsRunning(own: Coverage): boolean {
@@ -253,6 +257,7 @@ export class BackupScheduler {
 
   /** True while a volume of its group has another operation. The backup waits for releases and jobs later, as an operation of its own. */
   #hasToWait(name: string): boolean {
+    if (isCopyName(name)) return false;
     const view = this.#view;
     const [group = []] = backupSetOf(view, name);
     if (!group.some(({ volume, mode }) => begunOperation(volume) || mode === 'stop')) return false;
@@ -273,7 +278,7 @@ export class BackupScheduler {
   }
 
   async #attempt(names: readonly string[], take: Take, signal: AbortSignal): Promise<void> {
-    const volumes = names.flatMap((name) => volumeRow(this.#view, name) ?? []);
+    const volumes = names.flatMap((name) => backedUpRow(this.#view, name) ?? []);
     const served = names.map((name) => storedBackups(this.#view, name)?.state.requested ?? 0);
     const location = backupRepository(this.#view)?.spec.location;
     const cancels = names.map((name) => watchCancel(this.#view, name));
@@ -306,7 +311,7 @@ export class BackupScheduler {
       const ended = afterAttempt(state, attempt, this.#parts.calendar);
       const reported = isShoalError(taken) ? taken : (taken.dumpError ?? { message: ended.error });
       const next = { ...ended, ...storedError(reported) };
-      const row = volumeRow(this.#view, name);
+      const row = backedUpRow(this.#view, name);
       if (hasFailed || row === undefined) return next;
       return { ...next, keep: formatRetention(retentionInForce(this.#view, row)) };
     };

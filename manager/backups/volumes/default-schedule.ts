@@ -6,6 +6,7 @@ import type { DefaultSchedule } from '../../../proto/http/volume-backups.ts';
 import { expectsStop } from '../rules/automatic-stop.ts';
 import { backupCoverage, exclusions } from '../rules/backup-coverage.ts';
 import {
+  sourceKey,
   backupRepository,
   backupSources,
   defaultRetention,
@@ -52,7 +53,8 @@ export function lowerToDefault(
   const sources = backupSources(view);
   const all = backupCoverage(view).flatMap(({ volume, exclusion }) => {
     const promised = promisedRetention(volume);
-    if (!promised || exclusion || sources.get(volume.id)?.some(hasOwnRetention)) return [];
+    if (!promised || exclusion || sources.get(sourceKey(volume.id))?.some(hasOwnRetention))
+      return [];
     const isLowered = former.includes(formatRetention(promised)) && lowersRetention(promised, next);
     return isLowered ? [volume.id] : [];
   });

@@ -14,8 +14,8 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { surveyVolume } from '../../volumes/api/survey.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
+import { backedUpRow } from '../rules/node-copies.ts';
 
 /** @param id satisfies `isLocalId` @throws ShoalError `notFound` */
 export async function findKept(
@@ -67,7 +67,7 @@ export function keptNode(view: StoreView, { name, nodeId }: KeptData): NodeRow {
 /** The node that reads a volume's repository: its home, or else this manager, which has the master password anyway. */
 export function repositoryReader(parts: ControlParts, name: string): NodeRow {
   const { view } = parts.proposer;
-  const volume = volumeRow(view, name);
+  const volume = backedUpRow(view, name);
   const home = volume && homeNode(view, volume);
   return isReporting(home) ? home : findNode(view, parts.nodeId ?? parts.leaderNodeId());
 }

@@ -13,6 +13,8 @@ import { activeOperation, beginOperation, readVolume } from '../../volumes/rules
 import { volumeRow } from '../../volumes/rules/users.ts';
 import type { NodeJobParts } from '../repository/node-jobs.ts';
 import { BackupPasses, type Results } from './backup-passes.ts';
+import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
+import { withTasksStopped } from './copy-stop.ts';
 
 export interface StoppedBackupsParts extends NodeJobParts {
   readonly writer: LeaderWriter;
@@ -40,6 +42,7 @@ export class StoppedBackups {
   ): Promise<Results> {
     const { writer, newId } = this.#parts;
     const names = volumes.map(({ id }) => id);
+    if (names.some(isCopyName)) return await this.#takeCopies(volumes, passes, signal);
     const id = newId();
     const begin = (view: StoreView): Write | undefined => {
       const rows = names.flatMap((name) => volumeRow(view, name) ?? []);
@@ -59,6 +62,27 @@ export class StoppedBackups {
     } finally {
       this.#passes.delete(id);
     }
+  }
+
+  /** A copy has no operation. The jobs run at once, because a task waits only while one of them holds its copy. */
+  async #takeCopies(
+    copies: readonly VolumeRow[],
+    passes: BackupPasses,
+    signal: AbortSignal,
+  ): Promise<Results> {
+    const { writer } = this.#parts;
+    const warm = await Array.fromAsync(copies, (copy) =>
+      passes.run(copy, { pass: BackupPass.passWarm }, signal),
+    );
+    const job = { pass: BackupPass.passStopped, set: passes.nextMoment() };
+    const submit = writer.submit.bind(writer);
+    const results = copies.map(async (copy, index) => {
+      const fields = { ...job, warmSnapshotId: warm[index]?.warmSnapshotId ?? '' };
+      const stop = { kind: 'backup', name: copy.id, nodeId: copy.home.nodeId, submit } as const;
+      const run = (inner: AbortSignal): Promise<BackupResult> => passes.run(copy, fields, inner);
+      return [copy.id, await withTasksStopped(this.#parts, stop, run, signal)] as const;
+    });
+    return new Map(await Promise.all(results));
   }
 
   /** Waits for the end of the volume's operation with this id. */

@@ -8,7 +8,6 @@ import { widerRetention } from '../rules/retention.ts';
 import { unsavedError } from '../rules/unsaved-data.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
 import { reportedStorage } from '../rules/own-storage.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import { type VolumeRow, seriesOf } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRunner } from '../../volumes/operation.ts';
@@ -23,6 +22,7 @@ import { isManual } from './backup-passes.ts';
 import { backUpGroup, type Stored } from './group-backup.ts';
 import type { Seat } from './set-meeting.ts';
 import { StoppedBackups, type StoppedBackupsParts } from './stopped-backups.ts';
+import { backedUpRow } from '../rules/node-copies.ts';
 
 export interface VolumeBackupsParts extends StoppedBackupsParts {
   readonly checks: Pick<CheckScheduler, 'checked'>;
@@ -63,7 +63,7 @@ export class VolumeBackups {
       return { volume, taken, hasExtraDump: result?.extraDump !== undefined };
     });
     const retention = group
-      .map(({ id }) => volumeRow(this.#view, id))
+      .map(({ id }) => backedUpRow(this.#view, id))
       .map((row) => (row ? retentionInForce(this.#view, row) : 'all'))
       .reduce(widerRetention);
     const keep = retention === 'all' ? undefined : retention;
@@ -95,7 +95,7 @@ export class VolumeBackups {
     const setIds = [seat.setId];
     const checked = async ([volume, ...rest]: readonly VolumeRow[]): Promise<ByVolume<Stored>> => {
       if (volume === undefined) {
-        const volumes = group.map((one) => volumeRow(this.#view, one.id) ?? one);
+        const volumes = group.map((one) => backedUpRow(this.#view, one.id) ?? one);
         const backup = { volumes, seat, setId: setIds.pop() ?? newId() };
         return await backUpGroup({ ...this.#parts, stopped: this.#stopped }, backup, signal);
       }
@@ -114,7 +114,7 @@ export class VolumeBackups {
     expiry: Partial<Housekeeping>,
     signal: AbortSignal,
   ): Promise<HousekeepingOutcome> {
-    const volume = volumeRow(this.#view, target);
+    const volume = backedUpRow(this.#view, target);
     // A restore may need a snapshot that the retention would remove.
     if (volume === undefined || activeOperation(volume) !== undefined) return {};
     const jobs = NodeJobs.ofVolume(this.#parts, volume.home, target);

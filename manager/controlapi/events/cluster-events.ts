@@ -109,6 +109,7 @@ function describe(
     case Table.maintenances:
     case Table.incidents:
     case Table.logPurges:
+    case Table.nodeCopies:
       return undefined;
   }
 }

@@ -8,15 +8,22 @@ import { backupLabel, backupSettingsOf } from '../../backups/rules/backup-labels
 import { backupRepository, promisedRetention, storedBackups } from '../../backups/rules/backups.ts';
 import { usualLoad } from '../../../common/pure/volumes/databases.ts';
 import { declaredDumpPaths } from '../../backups/rules/dump-scope.ts';
-import { isBound, mainSlotOf, mountPointsOf, usesOfNextTask } from '../../volumes/rules/mounts.ts';
+import {
+  type VolumeUse,
+  isBound,
+  mainSlotOf,
+  mountPointsOf,
+  usesOfNextTask,
+} from '../../volumes/rules/mounts.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { formatRetention, lowersRetention, type Retention } from '../../backups/rules/retention.ts';
-import { slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
+import { slotUsesOf } from '../../volumes/rules/users.ts';
 import { isTranslated } from '../../volumes/rules/databases/writers.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { checkBackupLabels } from '../validate/backup-labels.ts';
+import { backedUpRow, copiedVolumes, copyNamesOf } from '../../backups/rules/node-copies.ts';
 
 interface BackupAdmission {
   readonly serviceId: string;
@@ -44,12 +51,20 @@ export function withBackups(
   if (settings === undefined) return change;
   const { keep } = settings;
   checkBackupLabels(spec, { calendar, nowMs: view.clusterMs });
-  const names = volumesOf(view, admission);
+  const uses = usesOf(view, admission);
+  const names = targetsOf(view, spec, uses);
   const isSameLabel =
     backupLabel(spec, BackupLabel.keep) === backupLabel(before?.current.spec, BackupLabel.keep);
-  const known = before && isSameLabel ? boundVolumes(view, before) : [];
+  const known =
+    before && isSameLabel
+      ? targetsOf(
+          view,
+          before.current.spec,
+          slotUsesOf(view, before).flatMap((slot) => slot.uses),
+        )
+      : [];
   const lowered = names.filter((name) => {
-    const promised = promisedRetention(volumeRow(view, name));
+    const promised = promisedRetention(backedUpRow(view, name));
     return !known.includes(name) && promised !== undefined && lowersRetention(promised, keep);
   });
   if (role !== 'admin') refuseLowering(view, { before, keep, lowered });
@@ -61,7 +76,10 @@ export function withBackups(
       ...change.ops,
       ...stored.map((each) => each.put({ ...each.state, keep: formatRetention(keep) })),
     ],
-    result: [...change.result, ...backupWarnings(view, spec, names)],
+    result: [
+      ...change.result,
+      ...backupWarnings(view, spec, [...names, ...copiedVolumes(view, spec, uses)]),
+    ],
     needsFreshView: true,
   };
 }
@@ -69,11 +87,11 @@ export function withBackups(
 /** Bounds the slots whose volumes a request checks. The others keep their stored retention. */
 const slotsMax = 1000;
 
-/** The volumes at whose home the spec's tasks will run. */
-function volumesOf(
+/** What the spec's tasks will mount. */
+function usesOf(
   view: StoreView,
   { serviceId, spec, before }: BackupAdmission,
-): readonly string[] {
+): readonly VolumeUse[] {
   const mode = spec.mode?.mode;
   const stated = mode?.kind === 'replicated' ? mode.value.replicas : 0;
   const replicas = Math.min(spec.scaling?.max ?? stated, slotsMax);
@@ -82,14 +100,13 @@ function volumesOf(
     ...Array.from({ length: replicas }, (_, index) => index + 1),
     ...(before ? slotUsesOf(view, before).map(({ slot }) => slot) : []),
   ]);
-  const uses = [...slots].flatMap((slot) => usesOfNextTask(view, { serviceId, spec, slot }));
-  return [...new Set(uses.filter(isBound).map(({ name }) => name))];
+  return [...slots].flatMap((slot) => usesOfNextTask(view, { serviceId, spec, slot }));
 }
 
-function boundVolumes(view: StoreView, service: ServiceRow): readonly string[] {
-  return slotUsesOf(view, service).flatMap(({ uses }) =>
-    uses.filter(isBound).map(({ name }) => name),
-  );
+/** The volumes at whose home the tasks run, and the copies that they write to. */
+function targetsOf(view: StoreView, spec: ServiceSpec, uses: readonly VolumeUse[]): string[] {
+  const copies = copiedVolumes(view, spec, uses).flatMap((name) => copyNamesOf(view, name));
+  return [...new Set(uses.filter(isBound).map(({ name }) => name)), ...copies];
 }
 
 interface Lowering {
@@ -106,7 +123,10 @@ function refuseLowering(view: StoreView, { before, keep, lowered: [name] }: Lowe
       `lowering ${BackupLabel.keep} from ${formatRetention(from)} to ${formatRetention(keep)} needs the admin role, because it removes backups${suffix}`,
     );
   if (name !== undefined)
-    throw refusal(promisedRetention(volumeRow(view, name)) ?? 'all', ` of ${describeVolume(name)}`);
+    throw refusal(
+      promisedRetention(backedUpRow(view, name)) ?? 'all',
+      ` of ${describeVolume(name)}`,
+    );
   const spec = before?.current.spec;
   if (spec === undefined || backupLabel(spec, BackupLabel.keep) === '') return;
   const labelled = backupSettingsOf(spec)?.keep ?? 'all';
@@ -126,7 +146,7 @@ function backupWarnings(view: StoreView, spec: ServiceSpec, names: readonly stri
     ];
   if (names.length === 0) {
     return [
-      'the shoal.backup.* labels have no effect, because no volume of the service has a home: mount a named volume, and set the label shoal.volumes=exclusive or shared',
+      'the shoal.backup.* labels have no effect, because the service writes to no local volume: mount a named one',
     ];
   }
   const warnings = [];

@@ -4,6 +4,7 @@ import { backupRepository } from '../../backups/rules/backups.ts';
 import { lacksFiles } from '../../backups/rules/backup-method.ts';
 import type { StoreView } from '../../store/view.ts';
 import { standbySamples } from './standby-samples.ts';
+import { backedUpRows } from '../../backups/rules/node-copies.ts';
 
 const lastVolumeBackup: CollectedSpec = {
   name: 'shoal_volume_last_backup_timestamp_seconds',
@@ -33,7 +34,7 @@ const clusterVerified: CollectedSpec = {
 /** The series of standbys and backups. */
 export function* volumeSamples(view: StoreView): Generator<Sample> {
   for (const row of view.rows(Table.volumes)) yield* standbySamples(view, row);
-  for (const row of view.rows(Table.volumes)) {
+  for (const row of backedUpRows(view)) {
     const { id: volume, backups } = row;
     if (backups?.success === undefined || lacksFiles(view, row)) continue;
     yield { spec: lastVolumeBackup, labels: { volume }, value: backups.success.atMs / 1000 };

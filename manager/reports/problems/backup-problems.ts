@@ -2,7 +2,6 @@ import { BackupLabel } from '../../../common/pure/labels/labels.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import {
-  Table,
   type BackupState,
   type BackupSuccess,
   type BackupChecks,
@@ -12,6 +11,7 @@ import { damageRemedy, describeDamage, targetArgument } from '../../backups/rule
 import { backupSettingsOf } from '../../backups/rules/backup-labels.ts';
 import { otherOwnerRemedy, ownedByOther } from '../../backups/rules/location-owner.ts';
 import {
+  sourceKey,
   backupRepository,
   backupSources,
   clusterTarget,
@@ -19,7 +19,7 @@ import {
   type BackupSource,
 } from '../../backups/rules/backups.ts';
 import { isBound, needsHome } from '../../volumes/rules/mounts.ts';
-import { describeVolume, policyLabel } from '../../volumes/rules/policy.ts';
+import { describeVolume } from '../../volumes/rules/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -27,6 +27,7 @@ import type { StoreView } from '../../store/view.ts';
 import { errorWithOutput } from '../../backups/rules/command-output.ts';
 import { lostBackup } from '../../backups/rules/lost-backup.ts';
 import { backupCoverage, restoredBackup } from '../../backups/rules/backup-coverage.ts';
+import { backedUpRows, copiedBy } from '../../backups/rules/node-copies.ts';
 
 /** Fewer failures in a row may be an outage of the storage, or a lock. */
 const failuresShown = 3;
@@ -49,9 +50,9 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
   const repository = backupRepository(view);
   let gone: ReadonlySet<string> | undefined;
   const isGone = (name: string): boolean => (gone ??= goneVolumes(view)).has(name);
-  const ofVolumes = view.rows(Table.volumes).flatMap((row) => {
+  const ofVolumes = backedUpRows(view).flatMap((row) => {
     const { id, backups } = row;
-    const own = sources.get(id) ?? [];
+    const own = sources.get(sourceKey(id)) ?? [];
     const about = { Volume: id, Services: namesOf(own) };
     if (repository === undefined)
       return own[0]?.schedule ? [{ ...about, ...withoutRepository(id) }] : [];
@@ -94,7 +95,7 @@ function goneVolumes(view: StoreView): ReadonlySet<string> {
 /** A node that is only down may return, so it counts once the volume's data was given up. */
 function onLostNodes(view: StoreView): readonly VolumeProblem[] {
   const repository = backupRepository(view);
-  return [...view.rows(Table.volumes), ...(repository ? [repository] : [])].flatMap((row) => {
+  return [...backedUpRows(view), ...(repository ? [repository] : [])].flatMap((row) => {
     const lost = lostBackup(view, row);
     const { seriesMs = 0, success } = row.backups ?? {};
     if (!lost || (!lost.isRemoved && seriesMs <= (success?.atMs ?? 0))) return [];
@@ -158,7 +159,7 @@ function withoutRepository(name: string): BackupFinding & Pick<VolumeProblem, 'R
 
 function withoutHome(view: StoreView, service: ServiceRow): readonly VolumeProblem[] {
   const { spec } = service.current;
-  if (!backupSettingsOf(spec)?.schedule) return [];
+  if (!backupSettingsOf(spec)?.schedule || copiedBy(view, service).length > 0) return [];
   const uses = slotUsesOf(view, service).flatMap((slot) => slot.uses.filter(isBound));
   if (uses.some((use) => needsHome(use) || volumeRow(view, use.name) !== undefined)) return [];
   return [
@@ -166,8 +167,8 @@ function withoutHome(view: StoreView, service: ServiceRow): readonly VolumeProbl
       Kind: 'backup-failed',
       Volume: '',
       Services: [spec.name],
-      Message: `service ${spec.name} has a backup schedule, but no volume with a home, so nothing is backed up`,
-      Remedy: `mount a named volume and set the label ${policyLabel}=exclusive or shared, or remove the label ${BackupLabel.schedule}`,
+      Message: `service ${spec.name} has a backup schedule, but writes to no local volume, so nothing is backed up`,
+      Remedy: `mount a named volume, or remove the label ${BackupLabel.schedule}`,
     },
   ];
 }

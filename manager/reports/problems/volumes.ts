@@ -3,10 +3,10 @@ import { comebackRemedy } from './comeback.ts';
 import type { ProblemSubject } from '../../../proto/http/problems.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
 import type { StoreView } from '../../store/view.ts';
 import { clusterSubject, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { volumeProblems } from './volume-problems.ts';
+import { backedUpRow } from '../../backups/rules/node-copies.ts';
 
 /** The problems of volumes and backups, as findings. */
 export function volumeFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
@@ -34,7 +34,7 @@ function subjectOf(view: StoreView, { Volume, Services }: VolumeProblem): Proble
 }
 
 function startOf(view: StoreView, { Kind, Volume }: VolumeProblem): number | undefined {
-  const row = volumeRow(view, Volume);
+  const row = backedUpRow(view, Volume);
   if (row === undefined) return undefined;
   const starts: Partial<Record<VolumeProblem['Kind'], number | undefined>> = {
     'home-unavailable': homeNode(view, row)?.updatedAtMs,

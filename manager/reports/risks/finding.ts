@@ -4,6 +4,7 @@ import type { Coverage } from '../../backups/rules/backup-coverage.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { volumeSubject } from '../problems/finding.ts';
+import { isCopyName, volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 
 /** Everything that risks are computed from. */
 export interface RiskSources {
@@ -25,5 +26,7 @@ export interface RiskFinding {
 
 export function aboutVolume(volume: VolumeRow): Pick<RiskFinding, 'subject' | 'instance'> {
   const { id, createdAtMs, home } = volume;
+  // The copies of a volume share one risk.
+  if (isCopyName(id)) return { subject: volumeSubject(volumeOfCopy(id)), instance: '' };
   return { subject: volumeSubject(id), instance: `${createdAtMs}/${home.lineage}` };
 }

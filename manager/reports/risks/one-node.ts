@@ -9,6 +9,7 @@ import { needsBackup } from './backups.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
 import { whyNoCopy } from '../../standby/rules/room.ts';
 import { managersMin } from '../../standby/placement/pair-offer.ts';
+import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
 
 /** Volumes whose services stop with their home, in a cluster that could give them a standby. */
 export function oneNodeRisks({ view, volumes }: RiskSources): readonly RiskFinding[] {
@@ -16,6 +17,7 @@ export function oneNodeRisks({ view, volumes }: RiskSources): readonly RiskFindi
   if (managers.length < managersMin) return [];
   const able = view.nodes().filter((node) => whyNoCopy(view, node, 0) === undefined);
   return volumes.flatMap((one) => {
+    if (isCopyName(one.volume.id)) return [];
     const { volume, services } = one;
     const home = homeNode(view, volume);
     const service = services[0];

@@ -66,7 +66,10 @@ function withDerivedValues(object: Create['object'], map: TimeMap): Create['obje
     const expiresAtMs = spec.expiresAtMs + map(createdAtMs, 'event') - createdAtMs;
     return { ...object, value: { ...object.value, spec: { ...spec, expiresAtMs } } };
   }
-  if (object?.kind === 'volume' && object.value.backups !== undefined) {
+  if (
+    (object?.kind === 'volume' || object?.kind === 'nodeCopy') &&
+    object.value.backups !== undefined
+  ) {
     const series = seriesOf(object.value);
     if (series === seriesOf(mapTimes(object.value, map))) return object;
     return { ...object, value: { ...object.value, backups: { ...object.value.backups, series } } };

@@ -42,6 +42,8 @@ import { leftCopyView, standbyView } from '../../standby/api/standby-views.ts';
 import { isDown } from '../../store/node-status.ts';
 import { awaitedByVolume } from '../placement/turn.ts';
 import { operationKindOf } from '../rules/changes.ts';
+import { copiedBy } from '../../backups/rules/node-copies.ts';
+import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 
 const conversionNames: Readonly<Record<Conversion, VolumeOperationInfo['Conversion']>> = {
   [Conversion.conversionNone]: undefined,
@@ -89,7 +91,9 @@ export function volumeViews(
   const users = usersByVolume(view);
   const kept = Map.groupBy(withKept ? leftCopies(view) : [], ({ copy }) => copy.name);
   const homed = view.rows(Table.volumes).map(({ id }) => id);
-  return [...new Set([...homed, ...copies.keys(), ...kept.keys()])]
+  // A device has no copy in the inventory, so only the whole list has it.
+  const copied = only ? [] : view.rows(Table.nodeCopies).map(({ id }) => volumeOfCopy(id));
+  return [...new Set([...homed, ...copied, ...copies.keys(), ...kept.keys()])]
     .filter((name) => only?.includes(name) ?? true)
     .toSorted()
     .map((name) => volumeView(view, name, copies.get(name) ?? [], users.get(name) ?? []))
@@ -119,7 +123,9 @@ function usersByVolume(view: StoreView): ReadonlyMap<string, readonly User[]> {
   const users = servicesWithMounts(view).flatMap((row) => {
     const service = row.current.spec.name;
     const tasks = view.tasksOfService(row.id).filter((task) => isPlaced(task) && !isTerminal(task));
+    const copied = copiedBy(view, row).map((name) => ({ name, bond: 'per-node' as const }));
     return [
+      { uses: copied, nodeId: '' },
       ...slotUsesOf(view, row).map(({ uses }) => ({ uses, nodeId: '' })),
       ...tasks.map((task) => ({ uses: usesOfTask(view, task), nodeId: task.nodeId })),
     ].flatMap(({ uses, nodeId }) =>
@@ -142,8 +148,12 @@ function volumeView(
     .toSorted((left, right) => (sortKey(left) < sortKey(right) ? -1 : 1));
   const counted = Copies.filter(({ State }) => row === undefined || State === 'home');
   const sizes = counted.flatMap(({ Size }) => Size ?? []);
+  const lastMs = ({ backups }: VolumeRow): number => backups?.success?.atMs ?? 0;
+  const [oldest] = view
+    .rowsBy(Table.nodeCopies, name)
+    .toSorted((left, right) => lastMs(left) - lastMs(right));
   const { Last, Verification } = backupStatus(
-    row && !lacksFiles(view, row) ? row.backups : undefined,
+    row && lacksFiles(view, row) ? undefined : (row ?? oldest)?.backups,
     row && restoredBackup(view, row),
   );
   const isMeasured = sizes.length > 0 && sizes.length === counted.length;

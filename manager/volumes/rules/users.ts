@@ -11,6 +11,7 @@ import { sharingServices } from '../../specs/services/shares.ts';
 import { borrowedMounts } from './borrowed.ts';
 import { isBound, mainSlotOf, usesOfNextTask, usesOfTask, type VolumeUse } from './mounts.ts';
 import { hasImageVolumes, servicesWithImageVolumes, slotOfImageVolume } from './slots.ts';
+import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 
 /** A slot of a service's current spec, with what it mounts. */
 export interface SlotUses {
@@ -112,8 +113,12 @@ export function slotsBoundTo(view: StoreView, name: string): readonly SlotUses[]
 
 /** The tasks on a node that mount the volume and have not ended, whatever their service and policy. */
 export function tasksMounting(view: StoreView, name: string, nodeId: string): readonly TaskRow[] {
+  const volume = volumeOfCopy(name);
+  // The uses leave out devices, which only a `copyName` can mean.
   const mounts = (task: TaskRow): boolean =>
-    usesOfTask(view, task).some((use) => use.name === name);
+    usesOfTask(view, task).some((use) => use.name === volume) ||
+    (volume !== name &&
+      task.revision.spec.task?.container?.mounts.some(({ source }) => source === volume) === true);
   return openTasksOn(view, nodeId).filter(mounts);
 }
 

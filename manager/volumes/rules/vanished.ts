@@ -19,6 +19,7 @@ import { slotsBoundTo } from './users.ts';
 import { isPaired, pairReportOf } from '../../standby/rules/pairs.ts';
 import { allGivenUp, isOnlyInImages } from '../../standby/rules/stray.ts';
 import type { Draft } from '../../store/decider.ts';
+import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
 
 /** Host paths that a reboot may clear. */
 export const temporaryPath: RegExp = /^\/(?:tmp|dev\/shm)(?:\/|$)/;
@@ -27,7 +28,7 @@ const notVanished = { vanishedAtMs: 0, vanishedUnused: false };
 /** True from the node's report on, before the row records it. */
 export function hasVanished(view: StoreView, row: VolumeRow): boolean {
   if (isOnlyInImages(view, row)) return true;
-  if (!row.home.hadData) return false;
+  if (!row.home.hadData || isCopyName(row.id)) return false;
   if (row.home.vanishedAtMs > 0) return true;
   const node = homeNode(view, row);
   const copy = copyOn(node, row.id);

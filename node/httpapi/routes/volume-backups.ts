@@ -48,8 +48,10 @@ export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
     route('GET /shoal/volumes/snapshots', (call) =>
       api().snapshots(call.context, volumeNameOf(call)),
     ),
-    route('POST /shoal/volumes/restore', async ({ context, body }) =>
-      api().restore(context, readRestore(await body())),
+    shoalRoute(
+      'POST /shoal/volumes/restore',
+      async ({ context, body }) => api().restore(context, readRestore(await body())),
+      { deadlineMs: Infinity },
     ),
     route('POST /shoal/volumes/restore/undo', async ({ context, body }) =>
       control.cluster().volumes.undoRestore(context, readUndo(await body())),

@@ -39,6 +39,8 @@ import { VirtualClock } from '../fakes/virtual-clock.ts';
 import { volumeSpec } from './homes-rig.ts';
 import { ReleasesRig } from './releases-rig.ts';
 import { setPlainHome } from '../../../manager/standby/rules/lost.ts';
+import { backedUpRow } from '../../../manager/backups/rules/node-copies.ts';
+import { volumeRepository } from '../../../manager/backups/repository/repositories.ts';
 
 const { signal } = new AbortController();
 const storage = { location: '/moved', masterPassword: 'pw', environment: new Map() };
@@ -117,7 +119,8 @@ export class RestoreRig extends ReleasesRig {
 
   /** The ids of snapshots are `11111111`, `22222222` and so on. */
   backUp(name, fields = {}) {
-    this.#store(`volume-${name}`, { series: seriesOf(this.volume(name)), ...fields });
+    const { location } = volumeRepository({ location: '/', masterPassword: '' }, name);
+    this.#store(location.slice(1), { series: seriesOf(backedUpRow(this.view, name)), ...fields });
   }
 
   async backUpState(fields = {}) {

@@ -8,6 +8,7 @@ const lateMs = 20_000;
 const keyedByName: ReadonlySet<Table> = new Set([
   Table.stacks,
   Table.volumes,
+  Table.nodeCopies,
   Table.slots,
   Table.imagePins,
   Table.pulledImages,

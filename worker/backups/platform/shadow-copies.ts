@@ -101,13 +101,13 @@ export class HostShadowCopies extends KeptShadows implements ShadowCopies {
   }
 
   async #placeOf(
-    { name, directory, pairId }: HostVolume,
+    { name, directory, pairId, isDevice }: HostVolume,
     use: ShadowUse,
   ): Promise<Record<'entry' | 'work', string>> {
     await mkdir(this.#entries, { recursive: true, mode: 0o700 });
     const key = hash('sha256', name) + (use === 'backup' ? '' : `.${use}`);
     const entry = join(await realpath(this.#entries), key);
-    const isApart = isHostPath(name) || pairId !== undefined;
+    const isApart = isHostPath(name) || pairId !== undefined || isDevice === true;
     return { entry, work: isApart ? entry : join(dirname(directory), workNames[use]) };
   }
 

@@ -13,6 +13,7 @@ import type { VolumeUser, EngineApi, StringMap } from '../../../common/ports/eng
 import type {
   DeviceVolume,
   HostVolume,
+  OpenDevice,
   StoredRecord,
   TreeUsage,
   VolumeContents,
@@ -22,7 +23,12 @@ import type {
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { isAnonymousName } from '../../../common/pure/volumes/image-volumes.ts';
-import { optionsChecksum, showsHost } from '../../../common/pure/volumes/volume-options.ts';
+import {
+  boundPath,
+  isLocalDevice,
+  optionsChecksum,
+  showsHost,
+} from '../../../common/pure/volumes/volume-options.ts';
 import type { CopyDigest } from '../../../proto/gen/volumes.ts';
 import { isHostPath } from '../users.ts';
 import { digestTree, lacksFiles } from './digest-tree.ts';
@@ -48,6 +54,7 @@ import { PairReads } from './pairs/pair-reads.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { EngineDatabases } from './databases/engine-databases.ts';
 import type { LogKeeper } from '../../../common/ports/log-keeper.ts';
+import { openDevice } from './devices.ts';
 
 const volumeName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 /** The errors of a daemon that is not root, or whose engine runs on another host. */
@@ -126,7 +133,14 @@ export class EngineVolumeHost implements VolumeHost {
         mapsHostPath: mapsHostPath(volume),
         optionsChecksum:
           volume.driver === 'local' ? optionsChecksum(Object.entries(volume.options)) : undefined,
+        localPath: isOnDevice(volume) ? boundPath(volume.options) : undefined,
       }));
+  }
+
+  async openDevice(name: string, signal: AbortSignal): Promise<OpenDevice | undefined> {
+    const volume = await this.#parts.volumes.find(name, signal);
+    if (volume === undefined || !isOnDevice(volume)) return undefined;
+    return await openDevice(volume, join(await this.#pathDirectory(signal), 'disks', name), signal);
   }
 
   async mapsHostPath(name: string, signal: AbortSignal): Promise<boolean> {
@@ -348,6 +362,10 @@ export class EngineVolumeHost implements VolumeHost {
 
 function isPlain({ driver, options }: EngineVolume): boolean {
   return driver === 'local' && options['device'] === undefined;
+}
+
+function isOnDevice(volume: EngineVolume): boolean {
+  return volume.driver === 'local' && isLocalDevice(volume.options) && !bindsLink(volume);
 }
 
 /** A plugin's options have no fixed meaning, so any absolute path among them counts. */

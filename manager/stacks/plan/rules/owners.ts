@@ -7,6 +7,7 @@ import { volumeKey } from '../../../store/tables/slots.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { hashesOf } from '../../../volumes/rules/file-trees.ts';
 import { keptSpecs, stackOf } from '../../rules/stack.ts';
+import { volumeOfCopy } from '../../../../common/pure/volumes/copy-names.ts';
 
 /** The stacks that have created a volume, also removed ones. Two projects can give a volume the same name. */
 export function stacksOfVolume(view: StoreView, name: string): readonly string[] {
@@ -36,7 +37,7 @@ export function declaredVolumes(spec: ServiceSpec): readonly string[] {
 /** True when the volume belongs to the caller's stacks and to no other. */
 export function ownsVolume(view: StoreView, scope: StackScope | undefined, name: string): boolean {
   if (scope === undefined) return true;
-  const stacks = stacksOfVolume(view, name);
+  const stacks = stacksOfVolume(view, volumeOfCopy(name));
   return stacks.length > 0 && stacks.every((stack) => isInScope(scope, stack));
 }
 

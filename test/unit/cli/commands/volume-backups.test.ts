@@ -127,6 +127,18 @@ test.each([
   expect(await run(command, answers)).toMatchObject(expected);
 });
 
+test('backup follows every copy, also after one has failed', async () => {
+  const answers = [
+    { Requests: { 'pg@n1': 1, 'pg@n2': 1 } },
+    { Served: 1, Failed: true, Error: 'full' },
+    { Served: 1, Error: '', Last: { Snapshot: snapshot.ID, Size: 1 } },
+  ];
+  const command = (context) => runVolumeBackup(context, { name: 'pg', flags: {} }, signal);
+  const { out, error } = await run(command, answers);
+  expect(out).toContain('Stored snapshot 4f1c09ab of pg@n2');
+  expect(String(error)).toContain('the backup of pg@n1 failed: full');
+});
+
 test('snapshots shows the age of each', async () => {
   const command = (context) => runVolumeSnapshots(context, { name: 'pg', flags: {} }, signal);
   expect((await run(command, [[{ ...snapshot, Damaged: true }]])).out).toMatch(

@@ -146,11 +146,11 @@ describe('a schedule', () => {
   test('that cannot work is a warning and a problem', async () => {
     const rig = new BackupsRig();
     expect(await rig.deploy(hourly)).toEqual([expect.stringContaining('has a repository')]);
-    const perNode = { name: 'web', mounts: ['cache'], replicas: 2 };
-    expect(await rig.deploy(hourly, perNode)).toEqual([expect.stringContaining('has a home')]);
+    const unhomed = { name: 'web', mounts: ['/srv/cache'], replicas: 2 };
+    expect(await rig.deploy(hourly, unhomed)).toEqual([expect.stringContaining('no local volume')]);
     expect(messages(rig)).toEqual([
       'backup-failed: volume data has a backup schedule, but the cluster has no backup repository',
-      'backup-failed: service web has a backup schedule, but no volume with a home, so nothing is backed up',
+      'backup-failed: service web has a backup schedule, but writes to no local volume, so nothing is backed up',
     ]);
   });
 

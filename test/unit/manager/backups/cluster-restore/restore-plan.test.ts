@@ -1,10 +1,16 @@
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { newTaskStatus, TaskState } from '../../../../../proto/gen/objects.ts';
+import {
+  newVolume,
+  newVolumeHome,
+  newTaskStatus,
+  TaskState,
+} from '../../../../../proto/gen/objects.ts';
 import { volumeSpec } from '../../../../lib/manager/homes-rig.ts';
 import { RestoreRig } from '../../../../lib/manager/restore-rig.ts';
 import { putValue } from '../../../../lib/manager/store-fixture.ts';
+import { createOp } from '../../../../../manager/store/ops.ts';
 
 const like = (pattern) => expect.stringMatching(pattern);
 
@@ -38,6 +44,21 @@ test('the plan lists each part, and what does not come back', async () => {
     Warnings: expect.arrayContaining([like(/shop_db .* node.role==worker/)]),
     Refusals: [],
   });
+});
+
+test("the plan names the command that restores each node's copy", async () => {
+  const rig = await deployed({ db: {} });
+  rig.service('cache', volumeSpec('cache', { mounts: ['pages'] }));
+  for (const nodeName of ['n1', 'n2']) {
+    const value = newVolume({ id: `pages@${nodeName}`, home: newVolumeHome({ nodeName }) });
+    rig.fixture.change({ ops: [createOp({ kind: 'nodeCopy', value })] });
+  }
+  rig.backUp('pages@n1');
+  await rig.backUpState();
+  expect((await rig.planRestore()).Missing).toEqual([
+    like(/"shoal volume recover pages@n1 --to NODE --from backup --snapshot 11111111"$/),
+    'volume pages of n2 starts empty, and has no backup',
+  ]);
 });
 
 test.for([

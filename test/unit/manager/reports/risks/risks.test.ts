@@ -215,14 +215,22 @@ describe('a database', () => {
 });
 
 test.each([
-  [{ replicas: 2 }, 'it is per-node, with data on n2, n3 | save each copy'],
-  [{ labels: { 'shoal.volumes': 'per-node' } }, '--label-add shoal.volumes=exclusive db'],
   [{ mounts: ['/srv/my pg'] }, "--label-add 'shoal.volumes.paths=/srv/my pg' db"],
   [{ mounts: ['/', '/var/log', '/var/run/docker.sock', '/tmp/x', '/srv:ro', 'conf:ro'] }, ''],
 ])('data without a home: %j', async (options, text) => {
   const rig = new BackupsRig();
   await rig.deploy({}, options);
   expect(await open(rig, 'volume')).toEqual(only(text));
+});
+
+test('the copies of a per-node volume share one risk until they are backed up', async () => {
+  const rig = new BackupsRig();
+  for (const id of ['n2', 'n3']) rig.nodeDescription(id, { levelMax: 8 });
+  await rig.deploy({}, { replicas: 2 });
+  expect(await open(rig, 'volume')).toEqual(only('volume data@n2 on n2 has no backup |'));
+  await rig.setRepository({ Schedule });
+  await rig.pass(2 * minuteMs);
+  expect(await open(rig, 'volume')).toEqual([]);
 });
 
 describe('the repository', () => {

@@ -1,0 +1,72 @@
+// Keeps one row for each copy that a node has of a per-node or device volume.
+import { copyName, volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
+import { newVolume, newVolumeHome, Table } from '../../../proto/gen/objects.ts';
+import { wakeOn, type Subscribe } from '../../leader/jobs.ts';
+import type { LeaderWriter, Write } from '../../leader/leader-writer.ts';
+import { codedReason } from '../../reports/timeline/reasons.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
+import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
+import { createOp, deleteOp, homeOf, readOf } from '../../store/ops.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { copyOn, homeNode } from '../../volumes/rules/copies.ts';
+import { servicesWithMounts, volumeRow } from '../../volumes/rules/users.ts';
+import { holdsData } from '../../volumes/rules/vanished.ts';
+import { backedUpRow, copiedBy, deviceOn } from '../rules/node-copies.ts';
+
+/** Runs until `signal` aborts. */
+export async function trackCopies(
+  subscribe: Subscribe,
+  writer: LeaderWriter,
+  signal: AbortSignal,
+): Promise<void> {
+  const { clusters, nodes, services, volumes, nodeCopies } = Table;
+  using changed = wakeOn(subscribe, [clusters, nodes, services, volumes, nodeCopies]);
+  for (; !signal.aborted; await changed.wait(signal))
+    await writer.write((view) => goneCopy(view) ?? newCopy(view), signal);
+}
+
+/** The snapshots stay. A later copy with the same name begins a new series, so the retention never removes them. */
+function goneCopy(view: StoreView): Write | undefined {
+  const gone = view.rows(Table.nodeCopies).find((row) => {
+    const node = homeNode(view, row);
+    const volume = volumeOfCopy(row.id);
+    if (node === undefined || isHome(view, volume, node)) return true;
+    const isKnown = node.status.description?.volumes?.truncated === false;
+    return isKnown && !copyOn(node, volume) && deviceOn(node, volume) === undefined;
+  });
+  if (gone === undefined) return undefined;
+  return {
+    reason: codedReason(view, 'volume-copy-gone', { name: gone.id }),
+    reads: [readOf({ ...homeOf.nodeCopyBackups, key: gone.id }, gone.statusVersion)],
+    ops: [deleteOp(Table.nodeCopies, gone.id)],
+  };
+}
+
+function newCopy(view: StoreView): Write | undefined {
+  if (!hasFeature(view, 'copyBackups')) return undefined;
+  for (const volume of new Set(servicesWithMounts(view).flatMap((one) => copiedBy(view, one)))) {
+    const known = new Set(view.rowsBy(Table.nodeCopies, volume).map(({ home }) => home.nodeId));
+    const node = view.nodes().find((one) => !known.has(one.id) && hasData(view, volume, one));
+    if (node === undefined) continue;
+    const byName = copyName(volume, nodeName(node));
+    const id = backedUpRow(view, byName) ? copyName(volume, node.id) : byName;
+    const home = newVolumeHome({ nodeId: node.id, nodeName: nodeName(node), hadData: true });
+    return {
+      reason: codedReason(view, 'volume-copy-found', { name: id }),
+      reads: [],
+      ops: [createOp({ kind: 'nodeCopy', value: newVolume({ id, home }) })],
+    };
+  }
+  return undefined;
+}
+
+function hasData(view: StoreView, volume: string, node: NodeRow): boolean {
+  if (!nodeHasFeature(node.status.description?.levelMax ?? 0, 'copyBackups')) return false;
+  if (isHome(view, volume, node)) return false;
+  return holdsData(copyOn(node, volume)) || deviceOn(node, volume) !== undefined;
+}
+
+function isHome(view: StoreView, volume: string, node: NodeRow): boolean {
+  return volumeRow(view, volume)?.home.nodeId === node.id;
+}
