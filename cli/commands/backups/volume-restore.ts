@@ -8,7 +8,7 @@ import { agoText, replacedSize, undoHint } from '../volumes/render/volumes.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
 import { followVolumeOperation } from '../volumes/follow-volume.ts';
-import { callRoute } from '../shoal-api.ts';
+import { callRoute, routeRequest } from '../shoal-api.ts';
 
 export interface RestoreFlags {
   /** The node that replaces a lost home. */
@@ -60,7 +60,9 @@ async function restore(
 ): Promise<void> {
   const call = async (Snapshot: string, DryRun: boolean): Promise<RestoreResponse> => {
     const body = { Name: name, To: flags.to ?? '', Snapshot, Alone: flags.alone, DryRun };
-    return await callRoute(context, 'POST /shoal/volumes/restore', { body }, signal);
+    // The response for a node's copy comes only when its restore has ended.
+    const request = { ...routeRequest('POST /shoal/volumes/restore', { body }), isSlow: !DryRun };
+    return (await context.api.call(request, signal)) as RestoreResponse;
   };
   const { Snapshot, With = [], Consequences, Node } = await call(snapshot, true);
   const id = shortSnapshot(Snapshot.ID);

@@ -9,7 +9,10 @@ import {
 import { runVolumeRecover } from '../../../../cli/commands/volumes/home.ts';
 import { runRepositorySet } from '../../../../cli/commands/backups/repository.ts';
 import { ConnectionError, DaemonError } from '../../../../cli/commands/context.ts';
-import { followRestore } from '../../../../cli/commands/backups/volume-restore.ts';
+import {
+  followRestore,
+  runVolumeRestore,
+} from '../../../../cli/commands/backups/volume-restore.ts';
 
 const { signal } = new AbortController();
 const snapshot = {
@@ -137,6 +140,16 @@ test('backup follows every copy, also after one has failed', async () => {
   const { out, error } = await run(command, answers);
   expect(out).toContain('Stored snapshot 4f1c09ab of pg@n2');
   expect(String(error)).toContain('the backup of pg@n1 failed: full');
+});
+
+test("the restore of a node's copy waits for its response without a limit", async () => {
+  const limits = [];
+  const response = { Node: 'n2', Snapshot: snapshot, Consequences: [], OperationID: '' };
+  const api = { call: async ({ isSlow }) => (limits.push(isSlow), response) };
+  const args = { name: 'pg@n2', snapshot: undefined, flags: { yes: true } };
+  const { out } = await run((context) => runVolumeRestore({ ...context, api }, args, signal), []);
+  expect(out).toContain('Restored volume pg@n2 on n2 from snapshot 4f1c09ab.');
+  expect(limits).toEqual([false, true]);
 });
 
 test('snapshots shows the age of each', async () => {
