@@ -125,6 +125,8 @@ export const deadlines = {
   backupRunMs: 86_400_000,
   /** The other volumes of a set are ready for their pause. Those that are ready then pause without them. */
   backupGatherMs: 600_000,
+  /** A node answers about a database's log, or ships it at once. A backup is then no base, and a restore goes by the stored end. */
+  logRoundMs: 60_000,
 
   /** The work ends for which such a backup waits. A scheduled backup then gives up until its next time. */
   backupWaitMs: 1_800_000,

@@ -37,7 +37,11 @@ declare module 'node:crypto' {
     digest(encoding: 'base64' | 'hex'): string;
   }
   export function createHmac(algorithm: 'sha256', key: string | Uint8Array): Hmac;
-  export function hash(algorithm: 'sha256', data: string, encoding: 'base64' | 'hex'): string;
+  export function hash(
+    algorithm: 'sha256',
+    data: string | Uint8Array,
+    encoding: 'base64' | 'hex',
+  ): string;
 }
 
 // `resolve` and `relative` are left out, because they read the working directory.

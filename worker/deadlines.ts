@@ -91,6 +91,8 @@ export const deadlines = {
   pauseMaxMs: 3_600_000,
   /** The leader confirms that all nodes of a checkpoint have paused, for which a slow engine needs several calls. The containers then continue, and the checkpoint fails. */
   allPausedMs: 15_000,
+  /** The leader asks about the log of a database that does not run. The node then forgets the location's keys. */
+  logIdleMs: 120_000,
   /** An exclusive lock goes, while the volume's tasks may be stopped. The backup then fails. */
   markerLockMs: 60_000,
   /** An exclusive lock goes, while the volume's tasks run. The backup then fails. */

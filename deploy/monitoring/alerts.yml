@@ -474,7 +474,7 @@ groups:
 
       - alert: ShoalBackupProblem
         expr: >-
-          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"backup-failed|backup-overdue|backup-unverified"}[45s]))
+          max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"backup-failed|backup-log-behind|backup-overdue|backup-unverified"}[45s]))
           unless on (kind, service, volume) shoal:maintenance
         for: 5m
         labels: { severity: warning }

@@ -9,7 +9,7 @@ type Category = keyof typeof archiveBytes;
 const protectedShare = 1 / 32;
 
 const routine =
-  /^(?:release staging|one-off progress|file tree|rolling update|update noted|node status$|volume backup(?: done)?:|volume is moved|standby (?:comparison|verified))|^(?!release).*: no changes$/;
+  /^(?:release staging|one-off progress|file tree|rolling update|update noted|node status$|volume backup(?: done)?:|log shipped|volume is moved|standby (?:comparison|verified))|^(?!release).*: no changes$/;
 /** Users, and the controllers that carry out their requests. */
 const people = /^user:|^controller:(?:release|update|preview|one-off)$/;
 const incident = /^(?:cluster|level|root|encryption|traffic|volume|standby) |^[\w ]+ failed(?::|$)/;

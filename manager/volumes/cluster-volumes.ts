@@ -3,6 +3,7 @@ import { catchUp, runJobs } from '../leader/jobs.ts';
 import { moveRunner } from './moves/move-runner.ts';
 import { BackupScheduler, type BackupSchedulerParts } from '../backups/volumes/backup-scheduler.ts';
 import { restoreRunner } from '../backups/volume-restore/restore-runner.ts';
+import { LogKeeper } from '../backups/rewind/log-keeper.ts';
 import { followState } from '../backups/cluster/state-follower.ts';
 import type { OperationRunners } from './operation.ts';
 import { afterPullingImages } from '../images/placement/pull-images.ts';
@@ -41,6 +42,7 @@ export async function leadVolumes(
     standbys: (inner) => careForPairs(parts, term, inner),
     'standby checks': (inner) => verifyPairs(parts, term, inner),
     backups: (inner) => backups.run(inner),
+    'database logs': (inner) => new LogKeeper(parts, term).run(inner),
     'stored state': (inner) => followState(parts, term, inner),
   });
 }

@@ -11,15 +11,21 @@ import {
   type CheckpointCopy,
   type CheckpointVolume,
   type KeptData,
+  type LogReplay,
+  type LogState,
   PauseMethod,
   readCheckpointCopy,
   readCheckpointVolume,
   readKeptData,
+  readLogReplay,
+  readLogState,
   readRepositoryDamage,
   type RepositoryDamage,
   writeCheckpointCopy,
   writeCheckpointVolume,
   writeKeptData,
+  writeLogReplay,
+  writeLogState,
   writeRepositoryDamage,
 } from './objects.ts';
 import { type Draft, noEntries, noItems, Reader, Writer } from './wire.ts';
@@ -93,7 +99,10 @@ export type BackupJobJob =
   | { readonly kind: 'estimateCheckpoint'; readonly value: CheckpointJob }
   | { readonly kind: 'listFiles'; readonly value: SnapshotPathJob }
   /** The node responds as to `export_volume`. */
-  | { readonly kind: 'exportSnapshot'; readonly value: SnapshotPathJob };
+  | { readonly kind: 'exportSnapshot'; readonly value: SnapshotPathJob }
+  /** The repository of these two is the volume's. */
+  | { readonly kind: 'shipLog'; readonly value: ShipLogJob }
+  | { readonly kind: 'readLog'; readonly value: ReadLogJob };
 
 export interface BackupJob {
   /** The node uses it for this job and stores nothing of it. */
@@ -269,13 +278,25 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'shipLog': {
+      const mark = writer.begin(7602);
+      writeShipLogJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'readLog': {
+      const mark = writer.begin(7610);
+      writeReadLogJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 802, 803, 840, 841];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 802, 803, 840, 841, 950, 951];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -427,6 +448,18 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 6730: {
         const outerEnd = reader.enter('exportSnapshot');
         value.job = { kind: 'exportSnapshot', value: readSnapshotPathJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7602: {
+        const outerEnd = reader.enter('shipLog');
+        value.job = { kind: 'shipLog', value: readShipLogJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7610: {
+        const outerEnd = reader.enter('readLog');
+        value.job = { kind: 'readLog', value: readReadLogJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -603,6 +636,7 @@ export interface BackUpVolumeJob {
   readonly mayStop: boolean;
   /** The node's own copy of a per-node or device volume, which is no home. `PASS_STOPPED` waits until its containers have ended. */
   readonly ofCopy: boolean;
+  readonly base: LogBase | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -627,6 +661,7 @@ export function newBackUpVolumeJob(fields: Partial<BackUpVolumeJob> = {}): BackU
     sharesPause: fields.sharesPause ?? false,
     mayStop: fields.mayStop ?? false,
     ofCopy: fields.ofCopy ?? false,
+    base: fields.base,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -665,10 +700,15 @@ export function writeBackUpVolumeJob(writer: Writer, value: BackUpVolumeJob): vo
   if (value.sharesPause) writer.bool(7136, value.sharesPause);
   if (value.mayStop) writer.bool(7280, value.mayStop);
   if (value.ofCopy) writer.bool(7440, value.ofCopy);
+  if (value.base !== undefined) {
+    const mark = writer.begin(7602);
+    writeLogBase(writer, value.base);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180, 330, 890, 891, 892, 910, 930];
+const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180, 330, 890, 891, 892, 910, 930, 950];
 
 export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
   const value: Draft<BackUpVolumeJob> = {
@@ -689,6 +729,7 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
     sharesPause: false,
     mayStop: false,
     ofCopy: false,
+    base: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -748,6 +789,12 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
       case 7440:
         value.ofCopy = reader.bool('ofCopy');
         break;
+      case 7602: {
+        const outerEnd = reader.enter('base');
+        value.base = readLogBase(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, backUpVolumeJobFields, unknown);
     }
@@ -1281,6 +1328,8 @@ export interface HousekeepingJob {
   readonly verifiedId: string;
   /** The sets whose snapshots stay whatever `keep` says. */
   readonly keptSets: readonly string[];
+  /** If set, the bases that restore this much time stay whatever `keep` says. */
+  readonly windowMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1295,6 +1344,7 @@ export function newHousekeepingJob(fields: Partial<HousekeepingJob> = {}): House
     expiredIds: fields.expiredIds ?? noItems,
     verifiedId: fields.verifiedId ?? '',
     keptSets: fields.keptSets ?? noItems,
+    windowMs: fields.windowMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1323,10 +1373,11 @@ export function writeHousekeepingJob(writer: Writer, value: HousekeepingJob): vo
   for (const item of value.expiredIds) writer.string(1762, item);
   if (value.verifiedId !== '') writer.string(2002, value.verifiedId);
   for (const item of value.keptSets) writer.string(7122, item);
+  if (value.windowMs !== 0) writer.uint64(7600, value.windowMs, 'HousekeepingJob.windowMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const housekeepingJobFields: readonly number[] = [1, 2, 3, 4, 220, 250, 890];
+const housekeepingJobFields: readonly number[] = [1, 2, 3, 4, 220, 250, 890, 950];
 
 export function readHousekeepingJob(reader: Reader): HousekeepingJob {
   const value: Draft<HousekeepingJob> = {
@@ -1337,6 +1388,7 @@ export function readHousekeepingJob(reader: Reader): HousekeepingJob {
     expiredIds: noItems,
     verifiedId: '',
     keptSets: noItems,
+    windowMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1365,6 +1417,9 @@ export function readHousekeepingJob(reader: Reader): HousekeepingJob {
         break;
       case 7122:
         value.keptSets = reader.added('keptSets', value.keptSets, reader.string('keptSets'));
+        break;
+      case 7600:
+        value.windowMs = reader.uint64('windowMs');
         break;
       default:
         unknown = reader.skip(tag, housekeepingJobFields, unknown);
@@ -1501,6 +1556,8 @@ export interface RestoreVolumeJob {
   readonly isDevice: boolean;
   /** The driver's options for such a volume, if the node has to create it. */
   readonly options: ReadonlyMap<string, string>;
+  /** For `stage`. */
+  readonly replay: ReplayJob | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1528,6 +1585,7 @@ export function newRestoreVolumeJob(fields: Partial<RestoreVolumeJob> = {}): Res
     ofCopy: fields.ofCopy ?? false,
     isDevice: fields.isDevice ?? false,
     options: fields.options ?? noEntries,
+    replay: fields.replay,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1569,10 +1627,15 @@ export function writeRestoreVolumeJob(writer: Writer, value: RestoreVolumeJob): 
   if (value.ofCopy) writer.bool(7440, value.ofCopy);
   if (value.isDevice) writer.bool(7448, value.isDevice);
   writer.stringMap(7458, value.options);
+  if (value.replay !== undefined) {
+    const mark = writer.begin(7602);
+    writeReplayJob(writer, value.replay);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330, 820, 821, 822, 823, 900, 901, 930, 931, 932];
+const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330, 820, 821, 822, 823, 900, 901, 930, 931, 932, 950];
 
 export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
   const value: Draft<RestoreVolumeJob> = {
@@ -1596,6 +1659,7 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
     ofCopy: false,
     isDevice: false,
     options: noEntries,
+    replay: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1664,6 +1728,12 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
       case 7458:
         value.options = reader.stringEntry('options', value.options);
         break;
+      case 7602: {
+        const outerEnd = reader.enter('replay');
+        value.replay = readReplayJob(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, restoreVolumeJobFields, unknown);
     }
@@ -2604,6 +2674,570 @@ export function readOfflineService(reader: Reader): OfflineService {
   return value;
 }
 
+/** Makes a snapshot of a PostgreSQL the base for a replay of its log. */
+export interface LogBase {
+  /** As in `LogState`, just before the backup. */
+  readonly chain: string;
+  readonly position: number;
+  /** The service's image then, and `ContainerSpec.pushed_image`. */
+  readonly image: string;
+  readonly isPushed: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A LogBase of `fields`, with defaults for the rest. */
+export function newLogBase(fields: Partial<LogBase> = {}): LogBase {
+  const value: LogBase = {
+    chain: fields.chain ?? '',
+    position: fields.position ?? 0,
+    image: fields.image ?? '',
+    isPushed: fields.isPushed ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeLogBase(value: LogBase): Uint8Array {
+  const writer = new Writer();
+  writeLogBase(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeLogBase(bytes: Uint8Array): LogBase {
+  return readLogBase(new Reader(bytes, 'LogBase'));
+}
+
+export function writeLogBase(writer: Writer, value: LogBase): void {
+  if (value.chain !== '') writer.string(10, value.chain);
+  if (value.position !== 0) writer.uint64(16, value.position, 'LogBase.position');
+  if (value.image !== '') writer.string(26, value.image);
+  if (value.isPushed) writer.bool(32, value.isPushed);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const logBaseFields: readonly number[] = [1, 2, 3, 4];
+
+export function readLogBase(reader: Reader): LogBase {
+  const value: Draft<LogBase> = {
+    chain: '',
+    position: 0,
+    image: '',
+    isPushed: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.chain = reader.string('chain');
+        break;
+      case 16:
+        value.position = reader.uint64('position');
+        break;
+      case 26:
+        value.image = reader.string('image');
+        break;
+      case 32:
+        value.isPushed = reader.bool('isPushed');
+        break;
+      default:
+        unknown = reader.skip(tag, logBaseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Begins or configures the shipping of a PostgreSQL's log, which outlasts the job. */
+export interface ShipLogJob {
+  readonly name: string;
+  /** The service whose task is the server. */
+  readonly serviceId: string;
+  /** Where the task mounts the volume, and its other volumes. */
+  readonly path: string;
+  readonly otherPaths: readonly string[];
+  /** The log's repository. Without it, the node keeps the one that it has. */
+  readonly log: ResticRepository | undefined;
+  readonly windowMs: number;
+  /** The leader's wall time. */
+  readonly nowMs: number;
+  /** The node first ships what is flushed now. */
+  readonly isUrgent: boolean;
+  /** Ends the shipping instead, and fails unless a server on the volume drops the slot. */
+  readonly ends: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ShipLogJob of `fields`, with defaults for the rest. */
+export function newShipLogJob(fields: Partial<ShipLogJob> = {}): ShipLogJob {
+  const value: ShipLogJob = {
+    name: fields.name ?? '',
+    serviceId: fields.serviceId ?? '',
+    path: fields.path ?? '',
+    otherPaths: fields.otherPaths ?? noItems,
+    log: fields.log,
+    windowMs: fields.windowMs ?? 0,
+    nowMs: fields.nowMs ?? 0,
+    isUrgent: fields.isUrgent ?? false,
+    ends: fields.ends ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeShipLogJob(value: ShipLogJob): Uint8Array {
+  const writer = new Writer();
+  writeShipLogJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeShipLogJob(bytes: Uint8Array): ShipLogJob {
+  return readShipLogJob(new Reader(bytes, 'ShipLogJob'));
+}
+
+export function writeShipLogJob(writer: Writer, value: ShipLogJob): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.serviceId !== '') writer.string(18, value.serviceId);
+  if (value.path !== '') writer.string(26, value.path);
+  for (const item of value.otherPaths) writer.string(34, item);
+  if (value.log !== undefined) {
+    const mark = writer.begin(42);
+    writeResticRepository(writer, value.log);
+    writer.finish(mark);
+  }
+  if (value.windowMs !== 0) writer.uint64(48, value.windowMs, 'ShipLogJob.windowMs');
+  if (value.nowMs !== 0) writer.uint64(56, value.nowMs, 'ShipLogJob.nowMs');
+  if (value.isUrgent) writer.bool(64, value.isUrgent);
+  if (value.ends) writer.bool(72, value.ends);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const shipLogJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+
+export function readShipLogJob(reader: Reader): ShipLogJob {
+  const value: Draft<ShipLogJob> = {
+    name: '',
+    serviceId: '',
+    path: '',
+    otherPaths: noItems,
+    log: undefined,
+    windowMs: 0,
+    nowMs: 0,
+    isUrgent: false,
+    ends: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.serviceId = reader.string('serviceId');
+        break;
+      case 26:
+        value.path = reader.string('path');
+        break;
+      case 34:
+        value.otherPaths = reader.added('otherPaths', value.otherPaths, reader.string('otherPaths'));
+        break;
+      case 42: {
+        const outerEnd = reader.enter('log');
+        value.log = readResticRepository(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 48:
+        value.windowMs = reader.uint64('windowMs');
+        break;
+      case 56:
+        value.nowMs = reader.uint64('nowMs');
+        break;
+      case 64:
+        value.isUrgent = reader.bool('isUrgent');
+        break;
+      case 72:
+        value.ends = reader.bool('ends');
+        break;
+      default:
+        unknown = reader.skip(tag, shipLogJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface LogShipping {
+  /** As in `LogState`. Empty before the first upload. */
+  readonly chain: string;
+  readonly position: number;
+  readonly untilMs: number;
+  /** The latest round has stored all of a running server's log. */
+  readonly isCurrent: boolean;
+  /** The time since the log was last current, or had no running server. */
+  readonly lagMs: number;
+  /** Why the latest round has failed. */
+  readonly error: string;
+  /** The server's settings are the cause. */
+  readonly isLasting: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A LogShipping of `fields`, with defaults for the rest. */
+export function newLogShipping(fields: Partial<LogShipping> = {}): LogShipping {
+  const value: LogShipping = {
+    chain: fields.chain ?? '',
+    position: fields.position ?? 0,
+    untilMs: fields.untilMs ?? 0,
+    isCurrent: fields.isCurrent ?? false,
+    lagMs: fields.lagMs ?? 0,
+    error: fields.error ?? '',
+    isLasting: fields.isLasting ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeLogShipping(value: LogShipping): Uint8Array {
+  const writer = new Writer();
+  writeLogShipping(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeLogShipping(bytes: Uint8Array): LogShipping {
+  return readLogShipping(new Reader(bytes, 'LogShipping'));
+}
+
+export function writeLogShipping(writer: Writer, value: LogShipping): void {
+  if (value.chain !== '') writer.string(10, value.chain);
+  if (value.position !== 0) writer.uint64(16, value.position, 'LogShipping.position');
+  if (value.untilMs !== 0) writer.uint64(24, value.untilMs, 'LogShipping.untilMs');
+  if (value.isCurrent) writer.bool(32, value.isCurrent);
+  if (value.lagMs !== 0) writer.uint64(40, value.lagMs, 'LogShipping.lagMs');
+  if (value.error !== '') writer.string(50, value.error);
+  if (value.isLasting) writer.bool(56, value.isLasting);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const logShippingFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readLogShipping(reader: Reader): LogShipping {
+  const value: Draft<LogShipping> = {
+    chain: '',
+    position: 0,
+    untilMs: 0,
+    isCurrent: false,
+    lagMs: 0,
+    error: '',
+    isLasting: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.chain = reader.string('chain');
+        break;
+      case 16:
+        value.position = reader.uint64('position');
+        break;
+      case 24:
+        value.untilMs = reader.uint64('untilMs');
+        break;
+      case 32:
+        value.isCurrent = reader.bool('isCurrent');
+        break;
+      case 40:
+        value.lagMs = reader.uint64('lagMs');
+        break;
+      case 50:
+        value.error = reader.string('error');
+        break;
+      case 56:
+        value.isLasting = reader.bool('isLasting');
+        break;
+      default:
+        unknown = reader.skip(tag, logShippingFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Finds the times that can be restored. With `target`, it also finds the base and the last commit for that time. */
+export interface ReadLogJob {
+  readonly log: ResticRepository | undefined;
+  readonly known: LogState | undefined;
+  readonly target: LogReplay | undefined;
+  /** The base, if `target` is the end of the log. */
+  readonly snapshot: string;
+  /** The starts of the ids of damaged snapshots. */
+  readonly damagedIds: readonly string[];
+  /** The user's command without `--at`, for the advice after a broken log. */
+  readonly command: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReadLogJob of `fields`, with defaults for the rest. */
+export function newReadLogJob(fields: Partial<ReadLogJob> = {}): ReadLogJob {
+  const value: ReadLogJob = {
+    log: fields.log,
+    known: fields.known,
+    target: fields.target,
+    snapshot: fields.snapshot ?? '',
+    damagedIds: fields.damagedIds ?? noItems,
+    command: fields.command ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReadLogJob(value: ReadLogJob): Uint8Array {
+  const writer = new Writer();
+  writeReadLogJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReadLogJob(bytes: Uint8Array): ReadLogJob {
+  return readReadLogJob(new Reader(bytes, 'ReadLogJob'));
+}
+
+export function writeReadLogJob(writer: Writer, value: ReadLogJob): void {
+  if (value.log !== undefined) {
+    const mark = writer.begin(10);
+    writeResticRepository(writer, value.log);
+    writer.finish(mark);
+  }
+  if (value.known !== undefined) {
+    const mark = writer.begin(18);
+    writeLogState(writer, value.known);
+    writer.finish(mark);
+  }
+  if (value.target !== undefined) {
+    const mark = writer.begin(26);
+    writeLogReplay(writer, value.target);
+    writer.finish(mark);
+  }
+  if (value.snapshot !== '') writer.string(34, value.snapshot);
+  for (const item of value.damagedIds) writer.string(42, item);
+  if (value.command !== '') writer.string(50, value.command);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const readLogJobFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readReadLogJob(reader: Reader): ReadLogJob {
+  const value: Draft<ReadLogJob> = {
+    log: undefined,
+    known: undefined,
+    target: undefined,
+    snapshot: '',
+    damagedIds: noItems,
+    command: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('log');
+        value.log = readResticRepository(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18: {
+        const outerEnd = reader.enter('known');
+        value.known = readLogState(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 26: {
+        const outerEnd = reader.enter('target');
+        value.target = readLogReplay(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34:
+        value.snapshot = reader.string('snapshot');
+        break;
+      case 42:
+        value.damagedIds = reader.added('damagedIds', value.damagedIds, reader.string('damagedIds'));
+        break;
+      case 50:
+        value.command = reader.string('command');
+        break;
+      default:
+        unknown = reader.skip(tag, readLogJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReplayJob {
+  readonly log: ResticRepository | undefined;
+  readonly target: LogReplay | undefined;
+  /** The node runs the first image that has the data's major version. */
+  readonly services: readonly OfflineService[];
+  /** As in `ReadLogJob`. */
+  readonly command: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReplayJob of `fields`, with defaults for the rest. */
+export function newReplayJob(fields: Partial<ReplayJob> = {}): ReplayJob {
+  const value: ReplayJob = {
+    log: fields.log,
+    target: fields.target,
+    services: fields.services ?? noItems,
+    command: fields.command ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReplayJob(value: ReplayJob): Uint8Array {
+  const writer = new Writer();
+  writeReplayJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReplayJob(bytes: Uint8Array): ReplayJob {
+  return readReplayJob(new Reader(bytes, 'ReplayJob'));
+}
+
+export function writeReplayJob(writer: Writer, value: ReplayJob): void {
+  if (value.log !== undefined) {
+    const mark = writer.begin(10);
+    writeResticRepository(writer, value.log);
+    writer.finish(mark);
+  }
+  if (value.target !== undefined) {
+    const mark = writer.begin(18);
+    writeLogReplay(writer, value.target);
+    writer.finish(mark);
+  }
+  for (const item of value.services) {
+    const mark = writer.begin(26);
+    writeOfflineService(writer, item);
+    writer.finish(mark);
+  }
+  if (value.command !== '') writer.string(34, value.command);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const replayJobFields: readonly number[] = [1, 2, 3, 4];
+
+export function readReplayJob(reader: Reader): ReplayJob {
+  const value: Draft<ReplayJob> = {
+    log: undefined,
+    target: undefined,
+    services: noItems,
+    command: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('log');
+        value.log = readResticRepository(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18: {
+        const outerEnd = reader.enter('target');
+        value.target = readLogReplay(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 26: {
+        const outerEnd = reader.enter('services');
+        value.services = reader.added('services', value.services, readOfflineService(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34:
+        value.command = reader.string('command');
+        break;
+      default:
+        unknown = reader.skip(tag, replayJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface LogRange {
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A LogRange of `fields`, with defaults for the rest. */
+export function newLogRange(fields: Partial<LogRange> = {}): LogRange {
+  const value: LogRange = {
+    fromMs: fields.fromMs ?? 0,
+    toMs: fields.toMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeLogRange(value: LogRange): Uint8Array {
+  const writer = new Writer();
+  writeLogRange(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeLogRange(bytes: Uint8Array): LogRange {
+  return readLogRange(new Reader(bytes, 'LogRange'));
+}
+
+export function writeLogRange(writer: Writer, value: LogRange): void {
+  if (value.fromMs !== 0) writer.uint64(8, value.fromMs, 'LogRange.fromMs');
+  if (value.toMs !== 0) writer.uint64(16, value.toMs, 'LogRange.toMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const logRangeFields: readonly number[] = [1, 2];
+
+export function readLogRange(reader: Reader): LogRange {
+  const value: Draft<LogRange> = {
+    fromMs: 0,
+    toMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.fromMs = reader.uint64('fromMs');
+        break;
+      case 16:
+        value.toMs = reader.uint64('toMs');
+        break;
+      default:
+        unknown = reader.skip(tag, logRangeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface BackupResult {
   /** The new, the staged or the listed snapshots, oldest first. After `forget`, those that are left. Only snapshots that count appear. */
   readonly snapshots: readonly BackupSnapshot[];
@@ -2643,6 +3277,12 @@ export interface BackupResult {
   readonly entries: readonly SnapshotEntry[];
   /** Why only a stop of the tasks gives a complete copy. If it is set, the pass has stored nothing. */
   readonly stopReason: string;
+  /** For `ship_log`. */
+  readonly shipping: LogShipping | undefined;
+  /** For `read_log`, in order. */
+  readonly ranges: readonly LogRange[];
+  /** For `read_log` with a target, and for a `stage` that has replayed a log. */
+  readonly replay: LogReplay | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2668,6 +3308,9 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     copied: fields.copied ?? noItems,
     entries: fields.entries ?? noItems,
     stopReason: fields.stopReason ?? '',
+    shipping: fields.shipping,
+    ranges: fields.ranges ?? noItems,
+    replay: fields.replay,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2723,10 +3366,25 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
     writer.finish(mark);
   }
   if (value.stopReason !== '') writer.string(7282, value.stopReason);
+  if (value.shipping !== undefined) {
+    const mark = writer.begin(7602);
+    writeLogShipping(writer, value.shipping);
+    writer.finish(mark);
+  }
+  for (const item of value.ranges) {
+    const mark = writer.begin(7610);
+    writeLogRange(writer, item);
+    writer.finish(mark);
+  }
+  if (value.replay !== undefined) {
+    const mark = writer.begin(7618);
+    writeLogReplay(writer, value.replay);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 20, 40, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840, 910];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 20, 40, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840, 910, 950, 951, 952];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -2748,6 +3406,9 @@ export function readBackupResult(reader: Reader): BackupResult {
     copied: noItems,
     entries: noItems,
     stopReason: '',
+    shipping: undefined,
+    ranges: noItems,
+    replay: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2822,6 +3483,24 @@ export function readBackupResult(reader: Reader): BackupResult {
       case 7282:
         value.stopReason = reader.string('stopReason');
         break;
+      case 7602: {
+        const outerEnd = reader.enter('shipping');
+        value.shipping = readLogShipping(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7610: {
+        const outerEnd = reader.enter('ranges');
+        value.ranges = reader.added('ranges', value.ranges, readLogRange(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7618: {
+        const outerEnd = reader.enter('replay');
+        value.replay = readLogReplay(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, backupResultFields, unknown);
     }
@@ -2854,6 +3533,7 @@ export interface BackupSnapshot {
   readonly set: string;
   /** The other volumes of the set that the same tasks write to. The snapshot is usable only with theirs. */
   readonly partners: readonly string[];
+  readonly base: LogBase | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2871,6 +3551,7 @@ export function newBackupSnapshot(fields: Partial<BackupSnapshot> = {}): BackupS
     needs: fields.needs ?? '',
     set: fields.set ?? '',
     partners: fields.partners ?? noItems,
+    base: fields.base,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2898,10 +3579,15 @@ export function writeBackupSnapshot(writer: Writer, value: BackupSnapshot): void
   if (value.needs !== '') writer.string(1770, value.needs);
   if (value.set !== '') writer.string(7122, value.set);
   for (const item of value.partners) writer.string(7130, item);
+  if (value.base !== undefined) {
+    const mark = writer.begin(7602);
+    writeLogBase(writer, value.base);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSnapshotFields: readonly number[] = [1, 2, 3, 4, 5, 180, 220, 221, 890, 891];
+const backupSnapshotFields: readonly number[] = [1, 2, 3, 4, 5, 180, 220, 221, 890, 891, 950];
 
 export function readBackupSnapshot(reader: Reader): BackupSnapshot {
   const value: Draft<BackupSnapshot> = {
@@ -2915,6 +3601,7 @@ export function readBackupSnapshot(reader: Reader): BackupSnapshot {
     needs: '',
     set: '',
     partners: noItems,
+    base: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2950,6 +3637,12 @@ export function readBackupSnapshot(reader: Reader): BackupSnapshot {
       case 7130:
         value.partners = reader.added('partners', value.partners, reader.string('partners'));
         break;
+      case 7602: {
+        const outerEnd = reader.enter('base');
+        value.base = readLogBase(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, backupSnapshotFields, unknown);
     }

@@ -5095,6 +5095,8 @@ export interface BackupState {
   readonly output: string;
   /** Equals `requested` if no pending request needs its backup read back. */
   readonly quickRequest: number;
+  /** Present from the first job that ships the database's log until its server has dropped the slot. Needs the feature `rewind`. */
+  readonly log: LogState | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5118,6 +5120,7 @@ export function newBackupState(fields: Partial<BackupState> = {}): BackupState {
     series: fields.series ?? '',
     output: fields.output ?? '',
     quickRequest: fields.quickRequest ?? 0,
+    log: fields.log,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -5163,10 +5166,15 @@ export function writeBackupState(writer: Writer, value: BackupState): void {
   if (value.series !== '') writer.string(2082, value.series);
   if (value.output !== '') writer.string(2242, value.output);
   if (value.quickRequest !== 0) writer.uint64(3520, value.quickRequest, 'BackupState.quickRequest');
+  if (value.log !== undefined) {
+    const mark = writer.begin(7602);
+    writeLogState(writer, value.log);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 170, 180, 200, 260, 280, 440];
+const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 170, 180, 200, 260, 280, 440, 950];
 
 export function readBackupState(reader: Reader): BackupState {
   const value: Draft<BackupState> = {
@@ -5186,6 +5194,7 @@ export function readBackupState(reader: Reader): BackupState {
     series: '',
     output: '',
     quickRequest: 0,
+    log: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5248,8 +5257,192 @@ export function readBackupState(reader: Reader): BackupState {
       case 3520:
         value.quickRequest = reader.uint64('quickRequest');
         break;
+      case 7602: {
+        const outerEnd = reader.enter('log');
+        value.log = readLogState(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, backupStateFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** How far a PostgreSQL's log is stored. The home is up to a minute further. */
+export interface LogState {
+  /** The id of the unbroken history that is being shipped, and the position up to which it is stored. */
+  readonly chain: string;
+  readonly position: number;
+  /** On the server's clock: every commit that was acknowledged then is stored. */
+  readonly untilMs: number;
+  /** When the chain's first base was stored, or 0. */
+  readonly sinceMs: number;
+  /** Why the log is not shipped, once that is a problem. */
+  readonly problem: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A LogState of `fields`, with defaults for the rest. */
+export function newLogState(fields: Partial<LogState> = {}): LogState {
+  const value: LogState = {
+    chain: fields.chain ?? '',
+    position: fields.position ?? 0,
+    untilMs: fields.untilMs ?? 0,
+    sinceMs: fields.sinceMs ?? 0,
+    problem: fields.problem ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeLogState(value: LogState): Uint8Array {
+  const writer = new Writer();
+  writeLogState(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeLogState(bytes: Uint8Array): LogState {
+  return readLogState(new Reader(bytes, 'LogState'));
+}
+
+export function writeLogState(writer: Writer, value: LogState): void {
+  if (value.chain !== '') writer.string(10, value.chain);
+  if (value.position !== 0) writer.uint64(16, value.position, 'LogState.position');
+  if (value.untilMs !== 0) writer.uint64(24, value.untilMs, 'LogState.untilMs');
+  if (value.sinceMs !== 0) writer.uint64(32, value.sinceMs, 'LogState.sinceMs');
+  if (value.problem !== '') writer.string(42, value.problem);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const logStateFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readLogState(reader: Reader): LogState {
+  const value: Draft<LogState> = {
+    chain: '',
+    position: 0,
+    untilMs: 0,
+    sinceMs: 0,
+    problem: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.chain = reader.string('chain');
+        break;
+      case 16:
+        value.position = reader.uint64('position');
+        break;
+      case 24:
+        value.untilMs = reader.uint64('untilMs');
+        break;
+      case 32:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      case 42:
+        value.problem = reader.string('problem');
+        break;
+      default:
+        unknown = reader.skip(tag, logStateFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** How far a restore replays the log after its snapshot. */
+export interface LogReplay {
+  /** 0 for the end of the log. */
+  readonly atMs: number;
+  /** The log is known to reach this position. */
+  readonly position: number;
+  /** The time of the last commit that is kept, or 0 if there is none since the snapshot. */
+  readonly commitMs: number;
+  /** The moment whose data the volume gets. */
+  readonly untilMs: number;
+  /** As in `LogBase`. */
+  readonly image: string;
+  readonly isPushed: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A LogReplay of `fields`, with defaults for the rest. */
+export function newLogReplay(fields: Partial<LogReplay> = {}): LogReplay {
+  const value: LogReplay = {
+    atMs: fields.atMs ?? 0,
+    position: fields.position ?? 0,
+    commitMs: fields.commitMs ?? 0,
+    untilMs: fields.untilMs ?? 0,
+    image: fields.image ?? '',
+    isPushed: fields.isPushed ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeLogReplay(value: LogReplay): Uint8Array {
+  const writer = new Writer();
+  writeLogReplay(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeLogReplay(bytes: Uint8Array): LogReplay {
+  return readLogReplay(new Reader(bytes, 'LogReplay'));
+}
+
+export function writeLogReplay(writer: Writer, value: LogReplay): void {
+  if (value.atMs !== 0) writer.uint64(8, value.atMs, 'LogReplay.atMs');
+  if (value.position !== 0) writer.uint64(16, value.position, 'LogReplay.position');
+  if (value.commitMs !== 0) writer.uint64(24, value.commitMs, 'LogReplay.commitMs');
+  if (value.untilMs !== 0) writer.uint64(32, value.untilMs, 'LogReplay.untilMs');
+  if (value.image !== '') writer.string(42, value.image);
+  if (value.isPushed) writer.bool(48, value.isPushed);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const logReplayFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readLogReplay(reader: Reader): LogReplay {
+  const value: Draft<LogReplay> = {
+    atMs: 0,
+    position: 0,
+    commitMs: 0,
+    untilMs: 0,
+    image: '',
+    isPushed: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.atMs = reader.uint64('atMs');
+        break;
+      case 16:
+        value.position = reader.uint64('position');
+        break;
+      case 24:
+        value.commitMs = reader.uint64('commitMs');
+        break;
+      case 32:
+        value.untilMs = reader.uint64('untilMs');
+        break;
+      case 42:
+        value.image = reader.string('image');
+        break;
+      case 48:
+        value.isPushed = reader.bool('isPushed');
+        break;
+      default:
+        unknown = reader.skip(tag, logReplayFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -5728,6 +5921,8 @@ export interface BackupSuccess {
   readonly hasFiles: boolean;
   /** Why the backup has stopped the tasks although no label asks for that. Needs the feature `automaticStops`. */
   readonly stopReason: string;
+  /** Set if the snapshot is a base of this chain. Needs the feature `rewind`. */
+  readonly chain: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5745,6 +5940,7 @@ export function newBackupSuccess(fields: Partial<BackupSuccess> = {}): BackupSuc
     pause: fields.pause,
     hasFiles: fields.hasFiles ?? false,
     stopReason: fields.stopReason ?? '',
+    chain: fields.chain ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -5784,10 +5980,11 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
   }
   if (value.hasFiles) writer.bool(3520, value.hasFiles);
   if (value.stopReason !== '') writer.string(7282, value.stopReason);
+  if (value.chain !== '') writer.string(7602, value.chain);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSuccessFields: readonly number[] = [1, 2, 3, 40, 110, 200, 220, 240, 440, 910];
+const backupSuccessFields: readonly number[] = [1, 2, 3, 40, 110, 200, 220, 240, 440, 910, 950];
 
 export function readBackupSuccess(reader: Reader): BackupSuccess {
   const value: Draft<BackupSuccess> = {
@@ -5801,6 +5998,7 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
     pause: undefined,
     hasFiles: false,
     stopReason: '',
+    chain: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5844,6 +6042,9 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
         break;
       case 7282:
         value.stopReason = reader.string('stopReason');
+        break;
+      case 7602:
+        value.chain = reader.string('chain');
         break;
       default:
         unknown = reader.skip(tag, backupSuccessFields, unknown);
@@ -7857,6 +8058,8 @@ export interface VolumeOperation {
   readonly rollbackOf: string;
   /** A restore reads this copy of another volume on its node. Without an id, `snapshot` or `replaced_id` is of that volume. */
   readonly source: CheckpointCopy | undefined;
+  /** It has no effect unless `snapshot` is a base. Needs the feature `rewind`. */
+  readonly replay: LogReplay | undefined;
   /** The backup that has `snapshot`. */
   readonly restored: BackupSuccess | undefined;
   /** Cluster time since which it waits for other work, or 0. */
@@ -7892,6 +8095,7 @@ export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): Volum
     missedRuns: fields.missedRuns ?? noItems,
     rollbackOf: fields.rollbackOf ?? '',
     source: fields.source,
+    replay: fields.replay,
     restored: fields.restored,
     waitingSinceMs: fields.waitingSinceMs ?? 0,
     wasReady: fields.wasReady ?? false,
@@ -7937,6 +8141,11 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
     writeCheckpointCopy(writer, value.source);
     writer.finish(mark);
   }
+  if (value.replay !== undefined) {
+    const mark = writer.begin(7602);
+    writeLogReplay(writer, value.replay);
+    writer.finish(mark);
+  }
   if (value.restored !== undefined) {
     const mark = writer.begin(7762);
     writeBackupSuccess(writer, value.restored);
@@ -7948,7 +8157,7 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610, 820, 840, 970, 1090, 1091, 1092];
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300, 610, 820, 840, 950, 970, 1090, 1091, 1092];
 
 export function readVolumeOperation(reader: Reader): VolumeOperation {
   const value: Draft<VolumeOperation> = {
@@ -7972,6 +8181,7 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
     missedRuns: noItems,
     rollbackOf: '',
     source: undefined,
+    replay: undefined,
     restored: undefined,
     waitingSinceMs: 0,
     wasReady: false,
@@ -8041,6 +8251,12 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
       case 6722: {
         const outerEnd = reader.enter('source');
         value.source = readCheckpointCopy(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7602: {
+        const outerEnd = reader.enter('replay');
+        value.replay = readLogReplay(reader);
         reader.leave(outerEnd);
         break;
       }

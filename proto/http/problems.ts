@@ -21,6 +21,7 @@ export const problemKinds = {
   'service-down': 'critical',
   'route-failing': 'critical',
   'backup-damaged': 'critical',
+  'backup-log-behind': 'critical',
   'clock-wrong': 'warning',
   'quorum-at-risk': 'warning',
   'memory-pressure': 'warning',

@@ -471,6 +471,8 @@ export const shoalRoutes = {
   'POST /shoal/volumes/repair': admin as Post<RepairRequest, Uint8Array>,
   /** Lists a volume's snapshots, oldest first. */
   'GET /shoal/volumes/snapshots': reader as Route<readonly backups.VolumeSnapshot[], OfVolume>,
+  /** Lists the times to which a PostgreSQL can be restored, oldest first. There is a gap between two ranges. */
+  'GET /shoal/volumes/log': reader as Route<readonly backups.RewindRange[], OfVolume>,
   /** Lists the files at a path of a snapshot, by default at the top of the newest. */
   'POST /shoal/volumes/files': admin as Route<
     readonly backups.SnapshotFile[],

@@ -139,6 +139,8 @@ export interface VolumeSnapshot {
   readonly Warning?: string | undefined;
   /** True if a check has found that the snapshot lacks data. */
   readonly Damaged?: boolean | undefined;
+  /** True if a replay of the database's log can start from it. */
+  readonly Base?: boolean | undefined;
   /** In a list, true if another volume of its services lacks the snapshot of the same moment. */
   readonly Incomplete?: boolean | undefined;
 }
@@ -149,6 +151,11 @@ export interface RestoreRequest {
   readonly Snapshot: string;
   /** The node that replaces a lost home. Empty to restore at the home. */
   readonly To: string;
+  /**
+   * For a PostgreSQL with `shoal.backup.rewind`: a time with a zone or such as `10m ago`, or `latest` for the end of its log.
+   * A time chooses the snapshot itself. Without `Snapshot`, a volume whose data is lost gets `latest`.
+   */
+  readonly At?: string | undefined;
   /** Leaves the other volumes of its services as they are, although they were backed up together. */
   readonly Alone?: boolean | undefined;
   /** The stack whose label a new volume gets. */
@@ -162,6 +169,8 @@ export interface RestoreResponse {
   /** The node that gets the data. */
   readonly Node: string;
   readonly Snapshot: VolumeSnapshot;
+  /** Present if the restore replays the database's log after the snapshot. */
+  readonly Replay?: ReplayInfo | undefined;
   /** The other volumes of its services, which get their snapshots of the same moment. */
   readonly With?: readonly { readonly Name: string; readonly Snapshot: string }[] | undefined;
   /** What will be lost, and what else the user should know first. */
@@ -170,6 +179,21 @@ export interface RestoreResponse {
   readonly KeepsReplaced?: boolean | undefined;
   /** Empty after a dry run, and for a node's copy, whose restore has ended with the response. */
   readonly OperationID: string;
+}
+
+export interface ReplayInfo {
+  /** The time, or `latest`. */
+  readonly At: string;
+  /** The moment whose data the volume gets. Absent until it is known. */
+  readonly Until?: string | undefined;
+  /** Absent if there was no commit between the snapshot and that moment. */
+  readonly LastCommit?: string | undefined;
+}
+
+/** A stretch of time to any moment of which a database can be restored. */
+export interface RewindRange {
+  readonly From: string;
+  readonly To: string;
 }
 
 export interface SnapshotFile {

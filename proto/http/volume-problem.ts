@@ -12,6 +12,7 @@ export interface VolumeProblem {
     | 'backup-damaged'
     | 'backup-unverified'
     | 'backup-failed'
+    | 'backup-log-behind'
     | 'backup-overdue';
   /** The volume's name or the host path. Empty if the problem is not about one volume. */
   readonly Volume: string;

@@ -1,4 +1,4 @@
-import type { BackupPauseInfo, BackupVerification } from './volume-backups.ts';
+import type { BackupPauseInfo, BackupVerification, ReplayInfo } from './volume-backups.ts';
 
 /** Times are RFC 3339. */
 export interface ClusterVolume {
@@ -133,6 +133,8 @@ export interface VolumeOperationInfo {
   readonly State: 'preparing' | 'stopping' | 'done' | 'failed';
   /** The name of the node that becomes the home, or empty. */
   readonly To: string;
+  /** Present for a restore that replays a database's log. */
+  readonly Replay?: ReplayInfo | undefined;
   /** True if a drain or a constraint caused the move. */
   readonly Automatic: boolean;
   readonly StartedAt: string;

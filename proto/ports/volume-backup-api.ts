@@ -3,6 +3,7 @@ import type {
   BackupStatus,
   RestoreRequest,
   RestoreResponse,
+  RewindRange,
   SetRepositoryRequest,
   SetRepositoryResponse,
   VolumeSnapshot,
@@ -35,6 +36,7 @@ export interface VolumeBackupApi {
   /** Like `request`, for the cluster's own backup. With `isQuick`, it is checked like a scheduled one. */
   requestCluster(context: RequestContext, isQuick: boolean): Promise<BackupStatus>;
   snapshots(context: RequestContext, name: string): Promise<readonly VolumeSnapshot[]>;
+  ranges(context: RequestContext, name: string): Promise<readonly RewindRange[]>;
   /** Begins the operation, and returns at once. */
   restore(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse>;
   /**

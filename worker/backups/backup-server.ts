@@ -20,6 +20,8 @@ import { Housekeeper } from './housekeeper.ts';
 import { isCheckJob, runCheckJob, type CheckJob } from './check-jobs.ts';
 import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
 import type { Repository } from './port.ts';
+import { readLog } from './rewind/replay.ts';
+import { LogShippers } from './rewind/shippers.ts';
 import { manualTags } from './snapshot-tags.ts';
 import {
   describeSnapshot,
@@ -52,6 +54,7 @@ export interface BackupServerParts extends VolumeBackupParts, ImageJobParts, Off
 export class BackupServer implements StreamHandler {
   readonly name: string = backupStream;
   readonly roles = ['manager'] as const;
+  readonly shippers: LogShippers;
   readonly #parts: BackupServerParts;
   readonly #housekeeper: Housekeeper;
   readonly #writers: VolumeWriters;
@@ -65,6 +68,7 @@ export class BackupServer implements StreamHandler {
   constructor(parts: BackupServerParts) {
     this.#parts = parts;
     this.#housekeeper = new Housekeeper(parts);
+    this.shippers = new LogShippers({ ...parts, isRead: (one) => this.#housekeeper.isRead(one) });
     this.#writers = new VolumeWriters(parts);
     this.#backup = new VolumeBackup(parts, this.#writers);
     this.#checkpoints = new Checkpoints({ ...parts, writers: this.#writers });
@@ -106,6 +110,8 @@ export class BackupServer implements StreamHandler {
     if (access === undefined || job === undefined)
       throw new ShoalError('notImplemented', 'the node does not know this kind of backup job');
     using _reader = readers.has(job.kind) ? this.#housekeeper.reading(access.location) : undefined;
+    const log = logReadBy(job);
+    using _logReader = log && this.#housekeeper.reading(log.location);
     const result = await (isCheckJob(job)
       ? runCheckJob(this.#parts, access, job, stream.signal)
       : this.#run(access, job, stream));
@@ -191,6 +197,10 @@ export class BackupServer implements StreamHandler {
         await this.#parts.shadows.removeKept(job.value);
         this.#parts.copies.refresh();
         return undefined;
+      case 'shipLog':
+        return newBackupResult({ shipping: await this.shippers.serve(access, job.value, signal) });
+      case 'readLog':
+        return await readLog(this.#parts, repository, job.value, signal);
       case 'loadDump':
         throw refused('the node loads no dump into a task: upgrade all managers');
       case 'loadImage':
@@ -204,10 +214,15 @@ export class BackupServer implements StreamHandler {
     signal: AbortSignal,
   ): Promise<BackupResult> {
     if (job.replacedId === '' && job.checkpointId === '')
-      return resultOf(await this.#restore.stage(repository, job, signal));
+      return await this.#restore.stage(repository, job, signal);
     await this.#restore.stageLocal(job, signal);
     return newBackupResult();
   }
+}
+
+function logReadBy(job: NonNullable<BackupJob['job']>): ResticRepository | undefined {
+  if (job.kind === 'readLog') return job.value.log;
+  return job.kind === 'stage' ? job.value.replay?.log : undefined;
 }
 
 async function withService(job: RestoreVolumeJob, stream: ByteStream): Promise<RestoreVolumeJob> {

@@ -8,6 +8,7 @@ import {
 } from '../../proto/gen/backups.ts';
 import type { LocalCopies } from '../volumes/local-copies.ts';
 import { clockSlackMs, expiredSnapshots } from './expiry.ts';
+import { neededBases } from './rewind/spans.ts';
 import type { Repository } from './port.ts';
 import { asTagValue, describeSnapshot, factOf, settleSnapshots, validOnly } from './snapshots.ts';
 
@@ -37,6 +38,10 @@ export class Housekeeper {
     return { [Symbol.dispose]: () => void this.#readers.delete(reader) };
   }
 
+  isRead(location: string): boolean {
+    return this.#readers.values().some((reader) => reader.location === location);
+  }
+
   async run(
     repository: Repository,
     location: string,
@@ -61,24 +66,25 @@ export class Housekeeper {
   async #tidy(
     repository: Repository,
     location: string,
-    { keep, series, nowMs, expiredIds, verifiedId, keptSets }: HousekeepingJob,
+    { keep, series, nowMs, expiredIds, verifiedId, keptSets, windowMs }: HousekeepingJob,
     signal: AbortSignal,
   ): Promise<BackupResult> {
     const all = await repository.snapshots(signal);
     if (all === undefined) return newBackupResult();
     // On append-only storage this throws, before a prune could upload repacked copies of the data.
     const valid = validOnly(await settleSnapshots(repository, all, signal));
-    if ([...this.#readers].some((reader) => reader.location === location))
-      throw new ShoalError('tooBusy', 'a snapshot is being read');
+    if (this.isRead(location)) throw new ShoalError('tooBusy', 'a snapshot is being read');
     const own = valid.filter(
       (each) => series === '' || factOf(each, 'series') === asTagValue(series),
     );
     const expired = new Set(keep === undefined ? [] : expiredSnapshots(own, keep, nowMs));
     const kept = new Set(keptSets.map(backupOfSet));
+    const bases = windowMs ? neededBases(own.map(describeSnapshot), nowMs - windowMs) : [];
     for (const each of expired) {
       const snapshot = describeSnapshot(each);
       const isVerified = verifiedId !== '' && hasIdPrefix(snapshot, verifiedId);
-      if (isVerified || kept.has(backupOfSet(snapshot.set))) expired.delete(each);
+      const isBase = bases.some(({ id }) => id === each.id);
+      if (isVerified || isBase || kept.has(backupOfSet(snapshot.set))) expired.delete(each);
     }
     for (const each of own) if (expiredIds.includes(each.id)) expired.add(each);
     if (expired.size > 0) {

@@ -4,6 +4,7 @@ import type { Reclaimer } from '../../common/ports/disk-room.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
 import type { ResticRepository, SnapshotEntry, SnapshotPathJob } from '../../proto/gen/backups.ts';
 import type { RepositoryChecker } from './check-port.ts';
+import type { LogFiles } from './rewind/port.ts';
 import type { ShadowCopies } from './shadow-port.ts';
 import type { CopySnapshots } from '../../proto/ports/copy-snapshots.ts';
 import type { PairSpace } from '../../common/pure/standby/pair-space.ts';
@@ -26,6 +27,7 @@ export interface BackupPorts {
   readonly clearScratch: () => Promise<void>;
   readonly containers: BackupContainers;
   readonly files: BackupFiles;
+  readonly logFiles: LogFiles;
   readonly archives: Archives;
   readonly shadows: ShadowCopies;
   /** Absent on a node that holds no standbys. */

@@ -4,7 +4,7 @@
 // pending snapshot instead: a tiny snapshot that names it and carries its tags, until they can be set.
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../common/pure/backups/snapshot-id.ts';
-import type { BackupSnapshot, BackUpVolumeJob } from '../../proto/gen/backups.ts';
+import type { BackupSnapshot, BackUpVolumeJob, LogBase } from '../../proto/gen/backups.ts';
 import type { FileSource, Repository, SavedSnapshot, StoredSnapshot } from './port.ts';
 import { manualTags, orderOf, timeTags } from './snapshot-tags.ts';
 import { deadlines } from '../deadlines.ts';
@@ -18,7 +18,7 @@ const markerTag = 'shoal-marker';
 const lateTag = 'tagged-late';
 
 /** What a snapshot's `NAME=VALUE` tags record. `ids` is the engine's user namespace mapping. */
-type Fact = 'bytes' | 'file' | 'for' | 'ids' | 'needs' | 'series' | 'set' | 'with';
+type Fact = 'base' | 'bytes' | 'file' | 'for' | 'ids' | 'needs' | 'series' | 'set' | 'with';
 
 /** Returns no tag for an empty value. restic splits tags at commas. */
 export function factTags(name: Fact, value: string): readonly string[] {
@@ -31,8 +31,20 @@ export function jobTags(job: BackUpVolumeJob): readonly string[] {
     ...factTags('series', job.series),
     ...factTags('set', job.set),
     ...factTags('with', job.partners.map(encodeURIComponent).join('+')),
+    ...factTags('base', job.base ? baseText(job.base) : ''),
     ...manualTags(job),
   ];
+}
+
+function baseText({ chain, position, isPushed, image }: LogBase): string {
+  return [chain, position, isPushed ? 'pushed' : 'pulled', encodeURIComponent(image)].join('/');
+}
+
+function parseBase(text: string): LogBase | undefined {
+  const [chain = '', position, origin, image = ''] = text.split('/');
+  if (chain === '') return undefined;
+  const isPushed = origin === 'pushed';
+  return { chain, position: Number(position), isPushed, image: decodeURIComponent(image) };
 }
 
 export function asTagValue(value: string): string {
@@ -85,6 +97,7 @@ export function describeSnapshot(snapshot: StoredSnapshot): BackupSnapshot {
     series: factOf(snapshot, 'series'),
     needs: factOf(snapshot, 'needs'),
     set: factOf(snapshot, 'set'),
+    base: parseBase(factOf(snapshot, 'base')),
     partners: factOf(snapshot, 'with').split('+').filter(Boolean).map(decodeURIComponent),
   };
 }

@@ -1,7 +1,14 @@
+import { planReplay, type ReplayParts } from './rewind/replay.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
 import { lastingRefusal, refused, ShoalError } from '../../common/pure/errors.ts';
-import type { BackupSnapshot, DumpLoading, RestoreVolumeJob } from '../../proto/gen/backups.ts';
-import { CopyState } from '../../proto/gen/objects.ts';
+import {
+  newBackupResult,
+  type BackupResult,
+  type BackupSnapshot,
+  type DumpLoading,
+  type RestoreVolumeJob,
+} from '../../proto/gen/backups.ts';
+import { CopyState, type LogReplay } from '../../proto/gen/objects.ts';
 import {
   awaitStop,
   isLiveAt,
@@ -27,7 +34,7 @@ import { unlessCode } from '../../common/run/failures.ts';
 /** Writes a volume's new content as the only entry of `target`. */
 type Fill = (target: string, hold: Pick<Hold, 'signal' | 'report'>) => Promise<void>;
 
-export interface VolumeRestoreParts extends DumpLoadParts {
+export interface VolumeRestoreParts extends DumpLoadParts, ReplayParts {
   readonly copies: LocalCopies;
   readonly files: BackupFiles;
   readonly paths: PathFiles;
@@ -56,7 +63,7 @@ export class VolumeRestore {
     repository: Repository,
     job: RestoreVolumeJob,
     signal: AbortSignal,
-  ): Promise<BackupSnapshot> {
+  ): Promise<BackupResult> {
     // An outdated request must not preempt anything.
     const existing =
       isHostPath(job.name) || job.isDevice ? undefined : await this.#target(job, signal);
@@ -67,16 +74,7 @@ export class VolumeRestore {
     const { load } = job;
     if (snapshot.fileName === '' || load === undefined) {
       await this.#checkFits(stored, job, signal);
-      const sizeBytes = await repository.restoredBytes(snapshot, signal);
-      await this.#stageWith(
-        job,
-        { snapshot: { ...snapshot, sizeBytes }, signal },
-        (target, hold) => {
-          const wrote = this.#parts.copies.count(job.name, sizeBytes);
-          return repository.restore(snapshot.id, target, hold.signal, { wrote });
-        },
-      );
-      return snapshot;
+      return await this.#stageFiles(repository, job, snapshot, signal);
     }
     try {
       await this.#stageDump(repository, { job, load, snapshot }, signal);
@@ -85,7 +83,7 @@ export class VolumeRestore {
       const bare = { ...load, skipsInitScripts: true };
       await this.#stageDump(repository, { job, load: bare, snapshot }, signal);
     }
-    return snapshot;
+    return newBackupResult({ snapshots: [snapshot] });
   }
 
   /** Like `stage`, for a checkpoint or for the content that an earlier restore has replaced. */
@@ -190,6 +188,30 @@ export class VolumeRestore {
         );
       });
     await files.stage(volume, { ...job, snapshotId: noSnapshot }, fill);
+  }
+
+  async #stageFiles(
+    repository: Repository,
+    job: RestoreVolumeJob,
+    snapshot: BackupSnapshot,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
+    const log = await planReplay(this.#parts, snapshot, job.replay, signal);
+    const ownBytes = await repository.restoredBytes(snapshot, signal);
+    const sizeBytes = ownBytes + (log?.sizeBytes ?? 0);
+    let replay: LogReplay | undefined;
+    await this.#stageWith(
+      job,
+      { snapshot: { ...snapshot, sizeBytes }, signal },
+      async (target, hold) => {
+        const wrote = this.#parts.copies.count(job.name, ownBytes);
+        await repository.restore(snapshot.id, target, hold.signal, { wrote });
+        if (log === undefined) return;
+        hold.report({ text: 'replaying the log', doneBytes: 0, totalBytes: 0 });
+        replay = await log.run(target, hold.signal);
+      },
+    );
+    return newBackupResult({ snapshots: [snapshot], replay });
   }
 
   /** Stages the companions within the job's own volume, so that they are complete once that is. */

@@ -117,6 +117,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
     jobs.push(
       (signal) => backups.cleanUp(signal),
       (signal) => backups.sweep(signal),
+      (signal) => backups.shippers.run(signal),
       (signal) => watchFrozen({ ...backupPorts, clock, changed }, frozen, signal),
     );
   }

@@ -58,6 +58,10 @@ function addReadVerbs(group: CliCommand, run: RunBody): void {
     .argument('[snapshot]', 'id, or with --undo that of a replaced content; the newest by default')
     .option('--undo', 'bring back what a restore or an import has replaced')
     .option('--cancel', 'stop the running restore or recovery, and leave the volume as it was')
+    .option(
+      '--at <time>',
+      'for PostgreSQL with backup.rewind: such as "10m ago", "14:03 UTC" or latest',
+    )
     .option('--alone', "leave the other volumes of the volume's services as they are")
     .option('-d, --detach', 'do not wait for the restore')
     .yesOption()

@@ -2,7 +2,7 @@ import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import type { BackupStatus } from '../../../proto/http/volume-backups.ts';
 import { renderBackupCheck } from './render/backup-checks.ts';
 import { printable } from '../../render/text.ts';
-import { renderSnapshots, shortSnapshot } from './render/volume-backups.ts';
+import { renderRanges, renderSnapshots, shortSnapshot } from './render/volume-backups.ts';
 import { catchUpState } from './cluster-backup.ts';
 import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
 import { printJson } from '../resources.ts';
@@ -126,8 +126,11 @@ export async function runVolumeSnapshots(
 ): Promise<void> {
   const query = { name };
   const snapshots = await callRoute(context, 'GET /shoal/volumes/snapshots', { query }, signal);
-  if (flags.json === true) printJson(context, snapshots);
-  else context.out(renderSnapshots(snapshots, context.clock.wallMs(), flags.format));
+  if (flags.json === true) return printJson(context, snapshots);
+  context.out(renderSnapshots(snapshots, context.clock.wallMs(), flags.format));
+  if (flags.format !== undefined || !snapshots.some(({ Base }) => Base)) return;
+  const ranges = await callRoute(context, 'GET /shoal/volumes/log', { query }, signal);
+  context.err(renderRanges(ranges, context.clock.wallMs()));
 }
 
 /** `volume files` */

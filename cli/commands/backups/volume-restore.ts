@@ -3,7 +3,7 @@ import type { RestoreResponse } from '../../../proto/http/volume-backups.ts';
 import type { UndoResponse } from '../../../proto/http/volume-restores.ts';
 import type { ClusterVolume, ReplacedContentInfo } from '../../../proto/http/volumes.ts';
 import { printable } from '../../render/text.ts';
-import { shortSnapshot, timeWithAge } from './render/volume-backups.ts';
+import { replayedText, shortSnapshot, timeWithAge } from './render/volume-backups.ts';
 import { agoText, replacedSize, undoHint } from '../volumes/render/volumes.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
@@ -15,6 +15,8 @@ export interface RestoreFlags {
   readonly to?: string;
   readonly yes?: boolean;
   readonly detach?: boolean;
+  /** A time, `latest` or a snapshot's id. */
+  readonly at?: string;
   readonly alone?: boolean;
   readonly undo?: boolean;
   readonly cancel?: boolean;
@@ -58,25 +60,38 @@ async function restore(
   { name, snapshot = '', flags }: RestoreArguments,
   signal: AbortSignal,
 ): Promise<void> {
-  const call = async (Snapshot: string, DryRun: boolean): Promise<RestoreResponse> => {
-    const body = { Name: name, To: flags.to ?? '', Snapshot, Alone: flags.alone, DryRun };
+  const { at = '' } = flags;
+  if (at !== '' && snapshot !== '') throw usageError('give either a snapshot or --at');
+  const isId = /^[\da-f]{6,64}$/i.test(at);
+  const call = async (
+    Snapshot: string,
+    At: string | undefined,
+    DryRun: boolean,
+  ): Promise<RestoreResponse> => {
+    const body = { Name: name, To: flags.to ?? '', Snapshot, At, Alone: flags.alone, DryRun };
     // The response for a node's copy comes only when its restore has ended.
-    const request = { ...routeRequest('POST /shoal/volumes/restore', { body }), isSlow: !DryRun };
+    const request = { ...routeRequest('POST /shoal/volumes/restore', { body }), isSlow: true };
     return (await context.api.call(request, signal)) as RestoreResponse;
   };
-  const { Snapshot, With = [], Consequences, Node } = await call(snapshot, true);
+  const planned = await (isId ? call(at, undefined, true) : call(snapshot, flags.at, true));
+  const { Snapshot, Replay, With = [], Consequences, Node } = planned;
+  if (!isId && !['', 'latest'].includes(at) && Replay === undefined)
+    throw new CliError('--at needs a newer Shoal on the managers: run "shoal cluster upgrade"');
   const id = shortSnapshot(Snapshot.ID);
   const consequences = [
-    `The data will be that of snapshot ${id}, from ${timeWithAge(Snapshot.Time, context.clock.wallMs())}.`,
+    ...dataLines(planned, context.clock.wallMs()),
     ...togetherLine(With.map(({ Name }) => Name)),
     ...Consequences,
   ];
   const question = `${flags.to === undefined ? 'Restore' : 'Recover'} volume ${name} on ${Node}?`;
   await confirm(context, { consequences, question, yes: flags.yes }, signal);
-  const { OperationID: operationId, KeepsReplaced } = await call(Snapshot.ID, false);
+  const { OperationID: operationId, KeepsReplaced } = await call(Snapshot.ID, Replay?.At, false);
   if (flags.detach === true) return;
   const volume = operationId && (await followRestore(context, { name, operationId }, signal));
-  context.out(`${printable(`Restored volume ${name} on ${Node} from snapshot ${id}`)}.\n`);
+  const replayed =
+    volume && volume.Operation?.ID === operationId ? volume.Operation.Replay : undefined;
+  const source = `snapshot ${id}${replayedText(replayed ?? Replay)}`;
+  context.out(`${printable(`Restored volume ${name} on ${Node} from ${source}`)}.\n`);
   for (const { Name, Snapshot: from } of With)
     context.out(
       `${printable(`Restored volume ${Name} on ${Node} from snapshot ${shortSnapshot(from)}`)}.\n`,
@@ -118,6 +133,20 @@ async function undo(
   for (const one of [name, ...With])
     context.out(`${printable(`Volume ${one} on ${Node} has the content ${Content.ID} again`)}.\n`);
   nameServices(context, volume);
+}
+
+function dataLines({ Snapshot, Replay }: RestoreResponse, nowMs: number): readonly string[] {
+  const snapshot = `snapshot ${shortSnapshot(Snapshot.ID)}, from ${timeWithAge(Snapshot.Time, nowMs)}`;
+  if (Replay === undefined) {
+    const hint = 'To go on from there through its log, add --at with a time or "latest".';
+    return [`The data will be that of ${snapshot}.`, ...(Snapshot.Base ? [hint] : [])];
+  }
+  return [
+    `The database will be as it was at ${timeWithAge(Replay.Until ?? '', nowMs)}.`,
+    Replay.LastCommit === undefined
+      ? `It had no commit between that moment and ${snapshot}.`
+      : `The last commit that it keeps is that of ${Replay.LastCommit}.`,
+  ];
 }
 
 function togetherLine(names: readonly string[]): readonly string[] {

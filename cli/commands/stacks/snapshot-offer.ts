@@ -8,7 +8,7 @@ import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
 import { operationName } from '../../../proto/http/volumes.ts';
 import type { ProjectPath } from '../../compose/paths/project-paths.ts';
 import { printable } from '../../render/text.ts';
-import { shortSnapshot, timeWithAge } from '../backups/render/volume-backups.ts';
+import { replayedText, shortSnapshot, timeWithAge } from '../backups/render/volume-backups.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { unlessNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -271,17 +271,20 @@ export class SnapshotOffer {
       Snapshot: snapshot.ID,
       // The deploy offers each empty volume, and must not replace the data of another.
       Alone: true,
+      At: 'latest',
       Stack: this.#deploy.plan.Stack,
       DryRun: false,
     };
-    const { OperationID, Node } = await callRoute(
+    const { OperationID, Node, Replay } = await callRoute(
       this.#context,
       'POST /shoal/volumes/restore',
       { body },
       signal,
     );
     await followRestore(this.#context, { name, operationId: OperationID }, signal);
-    this.#say(`Restored volume ${name} on ${Node} from snapshot ${shortSnapshot(snapshot.ID)}.`);
+    this.#say(
+      `Restored volume ${name} on ${Node} from snapshot ${shortSnapshot(snapshot.ID)}${replayedText(Replay)}.`,
+    );
   }
 
   #warn(offer: Offer, fate: string): void {

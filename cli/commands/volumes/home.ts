@@ -10,6 +10,7 @@ export interface RecoverFlags {
   readonly to: string;
   readonly from: 'backup' | 'stale' | 'empty';
   readonly snapshot?: string;
+  readonly at?: string;
   readonly alone?: boolean;
   readonly yes?: boolean;
 }
@@ -40,7 +41,8 @@ export function runVolumeRecover(
   const { to, from, snapshot, yes } = flags;
   if (to === '') throw usageError('--to is empty: give the node that becomes the home');
   if (from === 'backup') return runVolumeRestore(context, { name, snapshot, flags }, signal);
-  if (snapshot !== undefined) throw usageError('--snapshot needs --from backup');
+  if ((snapshot ?? flags.at) !== undefined)
+    throw usageError('--snapshot and --at need --from backup');
   return changeHome(context, { name, node: to, from, yes }, signal);
 }
 

@@ -140,6 +140,7 @@ function addHomeVerbs(group: CliCommand, run: RunBody): void {
         .makeOptionMandatory(),
     )
     .option('--snapshot <id>', 'with --from backup: the snapshot; the newest by default')
+    .option('--at <time>', "with --from backup: stop the replay of PostgreSQL's log at this time")
     .option('--alone', "with --from backup: leave out the other volumes of the volume's services")
     .yesOption()
     .action(async (name: string, flags: RecoverFlags) => {

@@ -49,6 +49,8 @@ export const featureLevel = {
   copyBackups: 8,
   /** A node pauses once for the backups of several volumes, and tags their snapshots as a set. */
   backupSets: 8,
+  /** A PostgreSQL's log is shipped, and a restore replays it. */
+  rewind: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -256,6 +256,12 @@ const groups = {
       },
     },
   },
+  rewind: {
+    page: 'rewind.md',
+    feature: 'rewind',
+    hasParser: true,
+    labels: { window: { name: 'shoal.backup.rewind', values: 'a duration from 1h to 366d' } },
+  },
   hostOptions: {
     page: 'services.md#devices-gpus-and-privileges',
     on: 'service or container',
@@ -477,6 +483,7 @@ export const VerbLabel: Names<'verbs'> = namesOf('verbs');
 export const LogLabel: Names<'keptLogs'> = namesOf('keptLogs');
 export const timeoutLabel: string = groups.timeouts.labels.limit.name;
 export const disposableLabel: string = groups.imageVolumes.labels.disposable.name;
+export const rewindLabel: string = groups.rewind.labels.window.name;
 export const dumpPathsLabel: string = groups.dumps.labels.paths.name;
 export const standbyLabel: string = groups.standbys.labels.size.name;
 export const groupLabel: string = groups.placementGroups.labels.group.name;

@@ -2,6 +2,8 @@
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import {
+  newLogReplay,
+  type LogReplay,
   NodeState,
   RestoreStage,
   Table,
@@ -13,6 +15,7 @@ import {
 import { removeNodeChange } from '../../controlapi/nodes/node.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
 import { isReporting } from '../../store/node-status.ts';
+import { hasFeature } from '../../store/levels.ts';
 import { beginSeries } from '../rules/backups.ts';
 import { activeOperation, beginOperation, readVolume } from '../../volumes/rules/changes.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
@@ -216,10 +219,15 @@ function restoreVolume(
     reads: [...reads, ...names.flatMap((one) => readVolume(scope.view, one))],
     ops: [
       ...ops,
-      ...beginOperation([row], operation),
+      ...beginOperation([row], { ...operation, replay: replayToEnd(scope.view) }),
       ...beginOperation(companions, { ...operation, snapshot: '' }),
     ],
   };
+}
+
+/** The snapshot may be newer than the state, so the node decides whether it has a log. */
+function replayToEnd(view: StoreView): LogReplay | undefined {
+  return hasFeature(view, 'rewind') ? newLogReplay() : undefined;
 }
 
 /** The node of the services' other volumes; or else the successor, unless only another node suits the services. */

@@ -17,6 +17,8 @@ export interface Housekeeping {
   readonly expiredIds?: readonly string[];
   /** Sets whose snapshots stay whatever `keep` says. */
   readonly keptSets?: readonly string[];
+  /** The bases for this much of a database's log stay too. */
+  readonly windowMs?: number;
 }
 
 export interface HousekeepingOutcome extends Pick<Taken, 'skippedHousekeeping' | 'warning'> {
@@ -28,7 +30,7 @@ export interface HousekeepingOutcome extends Pick<Taken, 'skippedHousekeeping' |
 export async function runHousekeeping(
   parts: NodeJobParts,
   jobs: NodeJobs,
-  { target, keep, series, expiredIds = [], keptSets = [] }: Housekeeping,
+  { target, keep, series, expiredIds = [], keptSets = [], windowMs = 0 }: Housekeeping,
   signal: AbortSignal,
 ): Promise<HousekeepingOutcome> {
   const checks = storedBackups(parts.proposer.view, target)?.state.checks;
@@ -41,6 +43,7 @@ export async function runHousekeeping(
     series,
     expiredIds,
     keptSets,
+    windowMs,
     verifiedId: checks?.snapshot ?? '',
     keep: keep && newKeepPolicy(keep),
     nowMs: Math.floor(parts.clock.wallMs()),

@@ -42,6 +42,7 @@ const readingJobs: ReadonlySet<string> = new Set<NonNullable<BackupJob['job']>['
   'list',
   'dump',
   'readData',
+  'readLog',
   'testRestore',
   'stage',
   'swap',

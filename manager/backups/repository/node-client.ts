@@ -9,6 +9,7 @@ import {
   encodeOfflineService,
   newBackUpVolumeJob,
   newHousekeepingJob,
+  newLogShipping,
   newRestoreVolumeJob,
   newStoreFileJob,
   newStoreImageJob,
@@ -22,7 +23,10 @@ import {
   type Inspection,
   type InspectRepositoryJob,
   type LoadImageJob,
+  type LogShipping,
   type ReadDataJob,
+  type ReadLogJob,
+  type ShipLogJob,
   type ResticRepository,
   type RestoreVolumeJob,
   type StoreFileJob,
@@ -90,6 +94,14 @@ export class NodeBackupClient {
     });
     if (service === undefined) return await this.#run({ kind: step, value }, signal);
     return await this.#upload({ kind: step, value }, [encodeOfflineService(service)], signal);
+  }
+
+  async shipLog(job: ShipLogJob, signal: AbortSignal): Promise<LogShipping> {
+    return (await this.#run({ kind: 'shipLog', value: job }, signal)).shipping ?? newLogShipping();
+  }
+
+  async readLog(job: ReadLogJob, signal: AbortSignal): Promise<BackupResult> {
+    return await this.#run({ kind: 'readLog', value: job }, signal);
   }
 
   async inspect(job: InspectRepositoryJob, signal: AbortSignal): Promise<Inspection> {

@@ -15,10 +15,19 @@ export interface BackupStorage {
  * path, or of a name too long for a folder, is `path-`, a readable form and 16 digits of its SHA-256.
  */
 export function volumeRepository(storage: BackupStorage, name: string): ResticRepository {
-  if (/^[\w.-]{1,240}$/.test(name)) return repositoryIn(`volume-${name}`, storage);
+  return repositoryIn(folderOf(name), storage);
+}
+
+/** The repository of a database's log, whose folder is that of its volume after `log-`. */
+export function logRepository(storage: BackupStorage, name: string): ResticRepository {
+  return repositoryIn(`log-${folderOf(name)}`, storage);
+}
+
+function folderOf(name: string): string {
+  if (/^[\w.-]{1,240}$/.test(name)) return `volume-${name}`;
   const words = name.match(/[A-Za-z0-9]+/g) ?? [];
   const digest = hash('sha256', name, 'hex').slice(0, 16);
-  return repositoryIn(`path-${words.join('-').slice(0, 64)}-${digest}`, storage);
+  return `path-${words.join('-').slice(0, 64)}-${digest}`;
 }
 
 /** The repository of the cluster's own backup. It holds the CA's key, so only managers may get its password. */

@@ -1,4 +1,9 @@
-import { BackupLabel, dumpPathsLabel, isAllowedWord } from '../../../common/pure/labels/labels.ts';
+import {
+  BackupLabel,
+  dumpPathsLabel,
+  isAllowedWord,
+  rewindLabel,
+} from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { cleanPattern } from '../../specs/services/cron-labels.ts';
 import { parseRetention, type Retention } from './retention.ts';
@@ -22,7 +27,7 @@ export function backupLabel(spec: ServiceSpec | undefined, label: string): strin
 /** Reads the labels, which the API has validated. Undefined for a service without any. */
 export function backupSettingsOf(spec: ServiceSpec): BackupSettings | undefined {
   if (
-    [...Object.values(BackupLabel), dumpPathsLabel].every(
+    [...Object.values(BackupLabel), dumpPathsLabel, rewindLabel].every(
       (label) => backupLabel(spec, label) === '',
     )
   )

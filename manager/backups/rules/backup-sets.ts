@@ -41,6 +41,17 @@ export function backupSetOf(view: StoreView, name: string): readonly Group[] {
   ];
 }
 
+/** The other volumes of the same services and stacks, unless the backups leave them out. */
+export function relatedVolumes(view: StoreView, name: string): readonly string[] {
+  const all = backupCoverage(view).filter(isCovered);
+  const links = (one: Coverage): readonly string[] => [...stacksOf(one), ...one.writers];
+  return (
+    linkedGroups(all, links).find((group) => group.some(({ volume }) => volume.id === name)) ?? []
+  )
+    .map(({ volume }) => volume.id)
+    .filter((id) => id !== name);
+}
+
 /** True if the group can take part in a set although its own backup is not due. Tasks stop only for their own backups. */
 export function joinsUnasked(view: StoreView, group: Group): boolean {
   return group.every(

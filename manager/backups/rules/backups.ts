@@ -180,6 +180,7 @@ export interface Taken {
   readonly pause?: BackupPause | undefined;
   readonly unsaved?: string | undefined;
   readonly stopReason?: string;
+  readonly chain?: string;
   readonly storageHost?: string;
   readonly storageNode?: StorageNode | undefined;
   /** It stands in for the early first backup, but not for a scheduled one that has become due meanwhile. */
@@ -228,6 +229,7 @@ export function afterAttempt(
     state: result.state,
     unsaved: result.unsaved,
     stopReason: result.stopReason ?? '',
+    chain: result.chain ?? '',
     atMs: endedAtMs,
   };
   const outcome = result.dumpError ? failed : { failedAtMs: 0, failures: 0 };

@@ -3,7 +3,7 @@ import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { invalid, isShoalError, refused } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
-import { newBackupSuccess } from '../../../proto/gen/objects.ts';
+import { newBackupSuccess, type LogReplay } from '../../../proto/gen/objects.ts';
 import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
 import type { RestoreRequest, RestoreResponse } from '../../../proto/http/volume-backups.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
@@ -12,6 +12,7 @@ import { readVolume } from '../../volumes/rules/changes.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
 import { missingBackupNote } from '../rules/lost-backup.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
+import type { StoreView } from '../../store/view.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { newestWarning, shrinkWarning } from '../volumes/shrunk-snapshot.ts';
@@ -20,6 +21,14 @@ import { snapshotView } from '../volumes/backup-views.ts';
 import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
 import { chooseSet, planMember, type RestoreSet } from './restore-set.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
+import {
+  findMoment,
+  momentNotes,
+  replacesLiveData,
+  replayView,
+  wantedMs,
+} from './restore-moment.ts';
+import { jobPartsOf } from '../repository/node-jobs.ts';
 import { restoredPair } from './pair-restore.ts';
 import { pairReportOf } from '../../standby/rules/pairs.ts';
 import { requirePairSpace } from '../../../common/pure/standby/pair-space.ts';
@@ -44,10 +53,16 @@ interface RestoreStarterParts extends ControlParts {
   ) => Promise<readonly BackupSnapshot[]>;
 }
 
+interface Choice {
+  readonly set: RestoreSet;
+  /** By volume. */
+  readonly replays: ReadonlyMap<string, LogReplay>;
+}
+
 /** Checks the request for a volume's restore, and begins its operation. */
 export class RestoreStarter {
   readonly #parts: RestoreStarterParts;
-  #chosen: { key: string; atMs: number; set: RestoreSet } | undefined;
+  #chosen: { key: string; atMs: number; choice: Choice } | undefined;
 
   constructor(parts: RestoreStarterParts) {
     this.#parts = parts;
@@ -62,8 +77,8 @@ export class RestoreStarter {
     const isCopy = isCopyName(name);
     const target = { name, to, ownNodeId: ownNodeId() };
     const { node } = (isCopy ? planCopyRestore : planRestore)(proposer.view, target);
-    const set = await this.#choose(node, { ...request, Name: name }, context.signal);
-    const [{ snapshot, snapshots }, ...others] = set;
+    const { set, replays } = await this.#choose(node, { ...request, Name: name }, context.signal);
+    const [{ snapshot }, ...others] = set;
     const filled = filledByDumps(proposer.view, set);
     const names = [...new Set([...set.map((one) => one.name), ...filled])];
     const plans = names.map((one) => planMember(proposer.view, names, one, node));
@@ -82,12 +97,15 @@ export class RestoreStarter {
           const from = filled.includes(one)
             ? undefined
             : set.find((each) => each.name === one)?.snapshot;
-          const { timeMs: atMs, sizeBytes } = from ?? snapshot;
+          const { timeMs, sizeBytes } = from ?? snapshot;
+          const replay = replays.get(one);
+          const atMs = replay?.untilMs ?? timeMs;
           return restoreOps(view, planMember(view, names, one, node), {
             id,
             snapshot: from?.id ?? '',
             startedAtMs,
             stack: Stack,
+            replay,
             missedRuns: runsAfter(view, one, atMs),
             restored: from && newBackupSuccess({ snapshot: from.id, atMs, sizeBytes }),
           });
@@ -102,49 +120,55 @@ export class RestoreStarter {
         };
       });
     }
-    const warn = ref === '' || ref === 'latest' ? newestWarning : shrinkWarning;
-    const warning = warn(name, snapshots, snapshot);
-    const notes = set.flatMap((one) =>
-      missedJobNotes(proposer.view, one.name, one.snapshot.timeMs),
-    );
-    const consequences = new Set([
-      ...plans.flatMap((plan) => plan.consequences),
-      ...dumpNotes(set),
-      ...notes,
-    ]);
+    const replay = replays.get(name) ?? replays.values().next().value;
+    const notes = notesOf(proposer.view, { set, replays }, names, ref);
     return {
       Name: name,
       Node: nodeName(node),
       Snapshot: snapshotView(snapshot),
+      Replay: replay && replayView(replay),
       With: others.map((one) => ({ Name: one.name, Snapshot: one.snapshot.id })),
-      Consequences: [...consequences, ...(warning === undefined ? [] : [`WARNING: ${warning}.`])],
+      Consequences: [...new Set([...plans.flatMap((plan) => plan.consequences), ...notes])],
       KeepsReplaced: keepsReplaced(proposer.view, name, node),
       OperationID: id,
     };
   }
 
   /** The destination lists, which shows that it can read the repository before anything changes. */
-  async #choose(node: NodeRow, request: RestoreRequest, signal: AbortSignal): Promise<RestoreSet> {
-    const { Name: name, Snapshot: ref, Alone: isAlone = false, DryRun } = request;
+  async #choose(node: NodeRow, request: RestoreRequest, signal: AbortSignal): Promise<Choice> {
+    const { Name: name, Snapshot: ref, Alone = false, DryRun } = request;
     const { view } = this.#parts.proposer;
-    const key = `${node.id}/${isAlone}/${name}`;
     const atMs = this.#parts.wallMs();
+    const momentMs = wantedMs(view, request, node, atMs);
+    const key = `${node.id}/${Alone}/${name}/${momentMs}`;
     const last = this.#chosen;
     this.#chosen = undefined;
     const isRecent = last?.key === key && Math.abs(atMs - last.atMs) < listingKeepMs;
-    if (isRecent && !DryRun && last.set[0].snapshot.id === ref) return last.set;
+    if (isRecent && !DryRun && last.choice.set[0].snapshot.id === ref) return last.choice;
+    const jobParts = jobPartsOf(this.#parts);
+    const moment = momentMs
+      ? await findMoment(jobParts, { node, name, atMs: momentMs }, signal)
+      : undefined;
     const note = missingBackupNote(view, backedUpRow(view, name), node.id);
+    const wanted = { name, ref: moment?.base.id ?? ref, note };
     const set = await chooseSet(view, {
       name,
       nodeId: node.id,
-      isAlone,
-      isLatest: ref === '' || ref === 'latest',
+      isAlone: Alone || (moment !== undefined && replacesLiveData(view, name, node)),
+      isLatest: wanted.ref === '' || wanted.ref === 'latest',
       list: (one) => this.#parts.list(node, one, signal),
       find: (all) =>
-        findSnapshot(all, { name, ref, note, ...(isCopyName(name) && { content: 'files' }) }),
+        findSnapshot(all, { ...wanted, ...(isCopyName(name) && { content: 'files' }) }),
     });
-    if (DryRun) this.#chosen = { key, atMs, set };
-    return set;
+    const replays = new Map(moment && [[name, moment.replay]]);
+    for (const { name: one, snapshot } of momentMs === 0 ? set : []) {
+      const query = { node, name: one, atMs: 0, snapshot: snapshot.id };
+      if (snapshot.base) replays.set(one, (await findMoment(jobParts, query, signal)).replay);
+    }
+    // Without a log, the request that follows a dry run names only the snapshot.
+    const nextKey = replays.size === 0 ? `${node.id}/${Alone}/${name}/undefined` : key;
+    if (DryRun) this.#chosen = { key: nextKey, atMs, choice: { set, replays } };
+    return { set, replays };
   }
 
   /** A snapshot that is too large may have sparse files, which only a search on the node finds. */
@@ -198,4 +222,24 @@ export class RestoreStarter {
         `snapshot ${id.slice(0, 8)} of ${name} needs ${humanBytes(sizeBytes)} beside the volume's current content, and node ${nodeName(node)} has ${humanBytes(freeBytes)} free: free some disk space, for example with "shoal volume prune"`,
       );
   }
+}
+
+/** What the user should know about the chosen data. */
+function notesOf(
+  view: StoreView,
+  { set, replays }: Choice,
+  names: readonly string[],
+  ref: string,
+): readonly string[] {
+  const [{ name, snapshot, snapshots }] = set;
+  const warn = ref === '' || ref === 'latest' ? newestWarning : shrinkWarning;
+  const warning = warn(name, snapshots, snapshot);
+  return [
+    ...dumpNotes(set),
+    ...(replays.get(name)?.atMs ? momentNotes(view, names) : []),
+    ...set.flatMap((one) =>
+      missedJobNotes(view, one.name, replays.get(one.name)?.untilMs ?? one.snapshot.timeMs),
+    ),
+    ...(warning === undefined ? [] : [`WARNING: ${warning}.`]),
+  ];
 }

@@ -8,10 +8,19 @@ import {
   newRestoreVolumeJob,
   type RestoreVolumeJob,
 } from '../../../proto/gen/backups.ts';
-import { VolumeOperationState, type VolumeOperation, Table } from '../../../proto/gen/objects.ts';
+import {
+  newBackupSuccess,
+  type LogReplay,
+  VolumeOperationState,
+  type VolumeOperation,
+  Table,
+} from '../../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { nodeNameOf, nodeRefOf } from '../../specs/nodes/names.ts';
-import { activeOperation } from '../../volumes/rules/changes.ts';
+import type { Op } from '../../../proto/gen/changeset.ts';
+import { replayJob } from '../rewind/log-jobs.ts';
+import { restoreCommand } from './restore-moment.ts';
+import { activeOperation, putOperation } from '../../volumes/rules/changes.ts';
 import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import { BackupLabel } from '../../../common/pure/labels/labels.ts';
 import { backupLabel } from '../rules/backup-labels.ts';
@@ -67,7 +76,12 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
     ): Promise<void> => {
       try {
         const options = isCommitted ? untilRemoved : repeatable;
-        await jobs.run((client) => client.restore(verb, job, signal), signal, options);
+        const { replay } = await jobs.run(
+          (client) => client.restore(verb, job, signal),
+          signal,
+          options,
+        );
+        if (replay) await run.write('log shipped', (row) => replayedOps(row, job.name, replay));
       } catch (error) {
         if (!isShoalError(error, 'corrupt') || job.snapshot === '' || source) throw error;
         const advice = await adviceAfterDamage({ jobs, job }, nodeRefOf(view, nodeId), signal);
@@ -78,7 +92,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
       // After the stop, an earlier leader may have swapped. A failure here would hide that.
       if (state === VolumeOperationState.operationPreparing && !isImport)
         for (const { jobs, job } of targets.filter((one) => !isCompanion(one.job)))
-          await step('stage', { jobs, job: withLoading(view, job, companions) });
+          await step('stage', { jobs, job: withReplay(view, withLoading(view, job, companions)) });
       if (targets.some(({ job }) => !job.recover)) await run.stopTasks();
       // Not cut short for the tasks' sake, because only the answer tells whether the swap has happened. Several volumes must not stay half swapped.
       for (const one of targets) await step('swap', one, targets.length > 1);
@@ -122,6 +136,25 @@ export function restoreJob(
     replacedId: operation.replacedId,
     pairId: restoredPair(row, operation.toNodeId)?.pairId ?? '',
   });
+}
+
+function withReplay(view: StoreView, job: RestoreVolumeJob): RestoreVolumeJob {
+  const { replay, toNodeId = '', stack = '' } = volumeRow(view, job.name)?.operation ?? {};
+  if (replay === undefined) return job;
+  const name = job.sourceName || job.name;
+  const command = job.sourceName
+    ? `shoal deploy ${stack} --data-from STACK`
+    : restoreCommand(view, name, toNodeId);
+  return { ...job, replay: replayJob(view, { name, id: job.operationId, command }, replay) };
+}
+
+/** Stores how far the node has replayed the log. */
+function replayedOps({ id, operation }: VolumeRow, name: string, replay: LogReplay): readonly Op[] {
+  const { commitMs, untilMs } = operation?.replay ?? {};
+  const isStored = commitMs === replay.commitMs && untilMs === replay.untilMs;
+  if (id !== name || operation === undefined || isStored) return [];
+  const restored = newBackupSuccess({ ...operation.restored, atMs: replay.untilMs });
+  return [putOperation(id, { ...operation, replay, restored })];
 }
 
 /** Adds how to load the job's snapshot, because only the node finds out whether that is a dump. */

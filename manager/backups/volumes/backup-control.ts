@@ -19,6 +19,7 @@ import type {
   BackupStatus,
   RestoreRequest,
   RestoreResponse,
+  RewindRange,
   SetRepositoryRequest,
   SetRepositoryResponse,
   VolumeSnapshot,
@@ -29,6 +30,7 @@ import { restoredBackup } from '../rules/backup-coverage.ts';
 import { backupRepository, retentionInForce, storedBackups } from '../rules/backups.ts';
 import { backupMethod, isExtraDump } from '../rules/backup-method.ts';
 import { backupSetOf, joinsUnasked, withinLimit } from '../rules/backup-sets.ts';
+import { logRanges } from '../rewind/log-jobs.ts';
 import { wholeSnapshots } from '../rules/snapshot-sets.ts';
 import { whyReadOnly } from '../rules/location-owner.ts';
 import { cleanPath, describeVolume } from '../../volumes/rules/policy.ts';
@@ -244,6 +246,13 @@ export class BackupControl implements VolumeBackupApi {
       Damaged: isSnapshotDamaged(backedUpRow(this.#view, name)?.backups, one.id) || undefined,
       Warning: one === newest ? newestWarning(name, all, one) : undefined,
     }));
+  }
+
+  async ranges({ signal, scope }: RequestContext, given: string): Promise<readonly RewindRange[]> {
+    await this.#parts.proposer.barrier(signal);
+    const name = cleanPath(given);
+    if (!ownsVolume(this.#view, scope, name)) throw noHome(name, scope);
+    return await logRanges(this.#jobParts, repositoryReader(this.#parts, name), name, signal);
   }
 
   restore(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse> {

@@ -2,7 +2,13 @@
 import type { ByteStream } from '../../../common/ports/streams.ts';
 import { refused } from '../../../common/pure/errors.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
-import { BackupPass, type BackupResult, type BackUpVolumeJob } from '../../../proto/gen/backups.ts';
+import {
+  BackupPass,
+  newLogBase,
+  type LogBase,
+  type BackupResult,
+  type BackUpVolumeJob,
+} from '../../../proto/gen/backups.ts';
 import { VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import type { LeaderWriter } from '../../leader/leader-writer.ts';
 import { nodeHasFeature } from '../../store/levels.ts';
@@ -12,6 +18,7 @@ import { activeOperation, begunOperation } from '../../volumes/rules/changes.ts'
 import { homeNode } from '../../volumes/rules/copies.ts';
 import { arrivalOrResult, readResult } from '../repository/node-client.ts';
 import { NodeJobs, type JobNode, type NodeJobParts } from '../repository/node-jobs.ts';
+import { shipNow } from '../rewind/log-jobs.ts';
 import { mayStop } from '../rules/automatic-stop.ts';
 import { distrustsParent } from '../rules/backup-checks.ts';
 import { backupMethod } from '../rules/backup-method.ts';
@@ -30,6 +37,7 @@ export class BackupPasses {
   readonly #parts: PassParts;
   readonly #group: readonly VolumeRow[];
   readonly #setId: string;
+  readonly #bases = new Map<string, LogBase>();
   #moments = 0;
 
   constructor(parts: PassParts, group: readonly VolumeRow[], setId: string) {
@@ -42,6 +50,14 @@ export class BackupPasses {
   nextMoment(): string {
     this.#moments += 1;
     return this.#moments === 1 ? this.#setId : `${this.#setId}.${this.#moments}`;
+  }
+
+  /** Makes the next snapshot of each database that ships its log a base for that log. */
+  async noteLogs(signal: AbortSignal): Promise<void> {
+    for (const { id } of this.#group) {
+      const shipped = await shipNow(this.#parts, id, signal);
+      if (shipped !== undefined) this.#bases.set(id, newLogBase(shipped));
+    }
   }
 
   run(
@@ -118,6 +134,7 @@ export class BackupPasses {
       withoutParent: distrustsParent(volume.backups),
       mayStop: this.#group.every((one) => mayStop(this.#view, one)),
       set: this.#setId,
+      base: this.#bases.get(volume.id),
       partners: this.#group.flatMap(({ id }) => (id === volume.id ? [] : id)),
       ...fields,
     };

@@ -48,6 +48,7 @@ export function snapshotView(snapshot: BackupSnapshot): VolumeSnapshot {
     Node: snapshot.hostname,
     Size: snapshot.sizeBytes,
     Content: snapshot.fileName === '' ? 'files' : 'command',
+    Base: snapshot.base && true,
   };
 }
 

@@ -41,6 +41,7 @@ export async function backUpGroup(
   const dumps = await storeDumps(view, volumes, passes, signal);
   const hasFailed = dumps.values().some((dump) => isShoalError(dump));
   const others = volumes.filter(({ id }) => hasFailed || backupMethod(view, id).mode !== 'command');
+  await passes.noteLogs(signal);
   const files = await storeFiles(parts, { volumes: others, passes, seat }, signal);
   const dumpError = dumps.values().find((dump) => isShoalError(dump));
   return new Map(

@@ -4,6 +4,7 @@ import { newBackupPause, type BackupPause } from '../../../proto/gen/objects.ts'
 import { extraDumpSeries, recordsFiles } from '../rules/backup-method.ts';
 import { retentionInForce, storedText, type Taken } from '../rules/backups.ts';
 import { awaitsLoad } from '../rules/dumps.ts';
+import { rewindTargets } from '../rules/rewind.ts';
 import { widerRetention } from '../rules/retention.ts';
 import { unsavedError } from '../rules/unsaved-data.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
@@ -118,7 +119,9 @@ export class VolumeBackups {
     // A restore may need a snapshot that the retention would remove.
     if (volume === undefined || activeOperation(volume) !== undefined) return {};
     const jobs = NodeJobs.ofVolume(this.#parts, volume.home, target);
-    const job = { target, keep: undefined, series: seriesOf(volume), ...expiry };
+    const { windowMs = 0 } =
+      rewindTargets(this.#view).find((one) => one.volume.id === target) ?? {};
+    const job = { target, keep: undefined, series: seriesOf(volume), windowMs, ...expiry };
     return await runHousekeeping(this.#parts, jobs, job, signal);
   }
 }
@@ -131,6 +134,7 @@ function takenOf(view: StoreView, { home }: VolumeRow, result: Stored | undefine
     sizeBytes: snapshot.sizeBytes,
     ...reportedStorage(view, result, home.nodeId),
     hasFiles: recordsFiles(snapshot),
+    chain: snapshot.base?.chain ?? '',
     dumpError: result.dumpError ?? unsavedError(result.unsaved),
     pause: pauseOf(result),
     unsaved: result.unsaved && storedText(result.unsaved),

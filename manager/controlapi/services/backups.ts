@@ -22,6 +22,7 @@ import { isTranslated } from '../../volumes/rules/databases/writers.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../../proposer/submit.ts';
+import { checkRewind } from '../validate/rewind.ts';
 import { checkBackupLabels } from '../validate/backup-labels.ts';
 import { backedUpRow, copiedVolumes, copyNamesOf } from '../../backups/rules/node-copies.ts';
 
@@ -47,6 +48,7 @@ export function withBackups(
   admission: BackupAdmission,
 ): Change<readonly string[]> {
   const { calendar, role, spec, before } = admission;
+  checkRewind(spec, before?.current.spec, role === 'admin');
   const settings = backupSettingsOf(spec);
   if (settings === undefined) return change;
   const { keep } = settings;

@@ -25,6 +25,7 @@ import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { errorWithOutput } from '../../backups/rules/command-output.ts';
+import { logProblems } from './log-problems.ts';
 import { lostBackup } from '../../backups/rules/lost-backup.ts';
 import { backupCoverage, restoredBackup } from '../../backups/rules/backup-coverage.ts';
 import { backedUpRows, copiedBy } from '../../backups/rules/node-copies.ts';
@@ -83,7 +84,14 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
     Volume: '',
     Services: [],
   }));
-  return [...ofVolumes, ...ofChecks, ...ofCluster, ...ofServices, ...onLostNodes(view)];
+  return [
+    ...ofVolumes,
+    ...ofChecks,
+    ...ofCluster,
+    ...ofServices,
+    ...onLostNodes(view),
+    ...logProblems(view, nowMs),
+  ];
 }
 
 /** No backup can succeed for lost data that no service uses. */

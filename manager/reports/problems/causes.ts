@@ -122,6 +122,7 @@ const rules: Readonly<Partial<Record<ProblemKind, Rule>>> = {
   'standby-behind': ofCopies,
   'standby-unfit': ofCopies,
   'backup-failed': ofCopiesIfLater,
+  'backup-log-behind': ofCopiesIfLater,
   'backup-overdue': ofCopiesIfLater,
   'service-down': ofService,
   'service-degraded': ofService,

@@ -28,6 +28,7 @@ const noise: ReadonlySet<string> = new Set([
   'backup data read',
   'backup schedule',
   'backups checked',
+  'log shipped',
   'certificate in use again',
   'certificate renewal hint',
   'certificate unused',

@@ -35,7 +35,8 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       field: 'operation',
       property: 'operation',
       versionProperty: 'desiredVersion',
-      levelOf: ({ restored }: VolumeOperation) => backupsLevel({ success: restored }),
+      levelOf: ({ restored, replay }: VolumeOperation) =>
+        Math.max(backupsLevel({ success: restored }), levelNeeded({ rewind: Boolean(replay) })),
       isDeletable: true,
     },
     {
@@ -59,8 +60,11 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
   keys: ({ home }) => [homeKey(home.nodeId)],
 });
 
-export function backupsLevel({ success }: Pick<BackupState, 'success'>): number {
-  return levelNeeded({ automaticStops: Boolean(success?.stopReason) });
+export function backupsLevel({ success, log }: Partial<BackupState>): number {
+  return levelNeeded({
+    automaticStops: Boolean(success?.stopReason),
+    rewind: Boolean(log ?? success?.chain),
+  });
 }
 
 /** Identifies the snapshots of the volume's present data. The retention applies only to them. */

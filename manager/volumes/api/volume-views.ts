@@ -1,3 +1,4 @@
+import { replayView } from '../../backups/volume-restore/restore-moment.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { replacedAtMs } from '../../../common/pure/backups/replaced-content.ts';
 import { optionalTime, formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
@@ -281,6 +282,7 @@ function operationView(
     Conversion: conversionNames[operation.conversion],
     State: stateNames[operation.state],
     To: to === undefined ? toNodeId : nodeName(to),
+    Replay: operation.replay?.untilMs ? replayView(operation.replay) : undefined,
     Automatic: operation.automatic,
     StartedAt: formatRfc3339(operation.startedAtMs),
     StoppedAt: optionalTime(operation.stoppedAtMs),

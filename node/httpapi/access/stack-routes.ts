@@ -80,6 +80,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'GET /shoal/volumes/inspect': inView,
   'GET /shoal/volumes/problems': inView,
   'GET /shoal/volumes/snapshots': inView,
+  'GET /shoal/volumes/log': inView,
   'GET /shoal/volumes/backup': inView,
   'POST /shoal/volumes/backup': inView,
 

@@ -53,6 +53,7 @@ export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
       async ({ context, body }) => api().restore(context, readRestore(await body())),
       { deadlineMs: Infinity },
     ),
+    route('GET /shoal/volumes/log', (call) => api().ranges(call.context, volumeNameOf(call))),
     route('POST /shoal/volumes/restore/undo', async ({ context, body }) =>
       control.cluster().volumes.undoRestore(context, readUndo(await body())),
     ),
@@ -86,6 +87,7 @@ function readRestore(fields: JsonFields<keyof RestoreRequest>): RestoreRequest {
     Name: fields.text('Name'),
     Snapshot: fields.text('Snapshot'),
     To: fields.text('To'),
+    At: fields.text('At'),
     Alone: fields.flag('Alone'),
     Stack: fields.text('Stack'),
     DryRun: fields.flag('DryRun'),

@@ -15,6 +15,7 @@ import { runProgram } from '../../../common/platform/programs.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { RemappedRoot } from '../../../common/pure/volumes/id-mapping.ts';
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
+import { removeRewindSlots } from './log-files.ts';
 import { nextReplacedId } from '../../../common/pure/backups/replaced-content.ts';
 import { Lanes } from '../../../common/run/lanes.ts';
 import { noSnapshot, type BackupFiles, type StagedRestore } from '../port.ts';
@@ -306,6 +307,7 @@ async function finishFilling(volume: HostVolume, restore: StagedRestore): Promis
   if (top?.isDirectory() !== true || other !== undefined)
     throw new ShoalError('corrupt', 'the snapshot does not hold exactly one directory');
   await rename(join(filling, top.name), fresh);
+  await removeRewindSlots(fresh).catch(failedProgram('read the restored files'));
   await runProgram('sync', ['-f', work]).catch(failedProgram('flush the restored files'));
   await writeNote(volume, restore);
 }

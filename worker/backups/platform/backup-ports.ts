@@ -10,6 +10,7 @@ import { HostBackupFiles } from './backup-files.ts';
 import { ResticChecker } from './restic-checker.ts';
 import { ResticRunner } from './restic-runner.ts';
 import { feedCommand } from './feed-command.ts';
+import { hostLogFiles } from './log-files.ts';
 import { HostPathFiles } from './path-files.ts';
 import { Restic } from './restic.ts';
 import { storageHostOf } from './storage-host.ts';
@@ -39,6 +40,7 @@ export function hostBackupPorts(
     clearScratch: () => scratch.removeLeftovers(),
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),
+    logFiles: hostLogFiles,
     shadows,
     caches: [cacheReclaimer(() => cache.unused()), shadows.unfinished.reclaimer],
     archives: new TarArchives(),

@@ -1,8 +1,10 @@
 import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
-import { parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
+import { formatRfc3339, parseRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import type {
   BackupRepositoryInfo,
   BackupVerification,
+  ReplayInfo,
+  RewindRange,
   VolumeSnapshot,
 } from '../../../../proto/http/volume-backups.ts';
 import { humanAgo } from '../../../render/age.ts';
@@ -65,4 +67,19 @@ export function renderRepository(info: BackupRepositoryInfo, nowMs: number): str
     ...(error === '' ? [] : [['Error', error] as const]),
   ] as const;
   return facts.map(([name, text]) => `${name.padEnd(18)}${printable(text)}\n`).join('');
+}
+
+/** Follows the name of a restore's snapshot. */
+export function replayedText(replay: ReplayInfo | undefined): string {
+  if (replay === undefined) return '';
+  return `, and its log up to ${replay.LastCommit ? `the commit of ${replay.LastCommit}` : replay.Until}`;
+}
+
+/** The times to which a database can be restored. Each start is rounded up to a whole second. */
+export function renderRanges(ranges: readonly RewindRange[], nowMs: number): string {
+  const lines = ranges.flatMap(({ From, To }, index) => [
+    ...(index === 0 ? [] : ['  (a gap)']),
+    `  from ${formatRfc3339(Math.ceil((parseRfc3339(From) ?? 0) / 1000) * 1000)} to ${timeWithAge(To, nowMs)}`,
+  ]);
+  return lines.length === 0 ? '' : `\nWith --at, you can restore any moment\n${lines.join('\n')}\n`;
 }

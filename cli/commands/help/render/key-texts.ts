@@ -327,6 +327,11 @@ const data: KeyTexts = {
     default: "[the database's own volume](restore.md#what-a-dump-replaces)",
     example: 'backup:\n  command: pg_dumpall -U postgres\n  replaces: [/var/lib/postgresql/data]',
   },
+  'backup.rewind': {
+    about:
+      'Backs up the log of PostgreSQL every half minute, so that you can restore the database to any second of this time.',
+    example: 'backup: { rewind: 7d }',
+  },
   'logs.keep': {
     about: 'Says how long a node keeps the log of a container after Shoal has removed it.',
     example: 'logs: { keep: 30d }',

@@ -164,6 +164,8 @@ const volumes: Texts = {
   'volume-nearly-full':
     'A volume with a standby has a fixed size, and has used 85% of it. You can [grow the volume](../guides/standby.md#grow-or-remove-it).',
   'backup-failed': 'A [backup](../guides/backup.md) has failed. The cause says why.',
+  'backup-log-behind':
+    'The [log of a PostgreSQL](../guides/rewind.md) has not been backed up for five minutes, or its settings make the log useless.',
   'backup-overdue': 'A scheduled [backup](../guides/backup.md) is an hour late.',
   'backup-damaged':
     'The storage that holds your backups has [lost or corrupted some of their data](../guides/backup.md#when-backups-are-damaged).',

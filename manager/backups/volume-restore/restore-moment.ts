@@ -1,0 +1,74 @@
+// A restore that goes on from its snapshot through the database's log.
+import { refused } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
+import { parseMoment } from '../../../common/pure/time/moment.ts';
+import { formatRfc3339, optionalTime } from '../../../common/pure/time/rfc3339.ts';
+import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import { newLogReplay, type LogReplay } from '../../../proto/gen/objects.ts';
+import type { ReplayInfo, RestoreRequest } from '../../../proto/http/volume-backups.ts';
+import { nodeRefOf } from '../../specs/nodes/names.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { copyOn } from '../../volumes/rules/copies.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { hasVanished } from '../../volumes/rules/vanished.ts';
+import type { NodeJobParts } from '../repository/node-jobs.ts';
+import { readLog } from '../rewind/log-jobs.ts';
+import { relatedVolumes } from '../rules/backup-sets.ts';
+
+export interface Moment {
+  readonly base: BackupSnapshot;
+  readonly replay: LogReplay;
+}
+
+/** True if the node has the volume's data in use, so that a restore takes it back on purpose. */
+export function replacesLiveData(view: StoreView, name: string, node: NodeRow): boolean {
+  const row = volumeRow(view, name);
+  return (
+    row?.home.nodeId === node.id && !hasVanished(view, row) && copyOn(node, name)?.empty !== true
+  );
+}
+
+/** The time that the request names: 0 for the end of the log, and undefined for the snapshot alone. Lost data comes back as far as it can. */
+export function wantedMs(
+  view: StoreView,
+  { Name, Snapshot, At = '' }: RestoreRequest,
+  node: NodeRow,
+  nowMs: number,
+): number | undefined {
+  if (At !== '') return At === 'latest' ? 0 : parseMoment(At, nowMs);
+  return ['', 'latest'].includes(Snapshot) && !replacesLiveData(view, Name, node) ? 0 : undefined;
+}
+
+/** The command that restores the volume on the node, without `--at`. */
+export function restoreCommand(view: StoreView, name: string, nodeId: string): string {
+  return volumeRow(view, name)?.home.nodeId === nodeId
+    ? `shoal volume restore ${shellQuote(name)}`
+    : `shoal volume recover ${shellQuote(name)} --to ${nodeRefOf(view, nodeId)} --from backup`;
+}
+
+/** @param query has the time, or else the base from which the log is replayed to its end */
+export async function findMoment(
+  parts: NodeJobParts,
+  query: { node: NodeRow; name: string; atMs: number; snapshot?: string; command?: string },
+  signal: AbortSignal,
+): Promise<Moment> {
+  const { node, name, atMs, snapshot = '' } = query;
+  const { command = restoreCommand(parts.proposer.view, name, node.id) } = query;
+  const job = { node, name, snapshot, command, target: newLogReplay({ atMs }) };
+  const { snapshots, replay } = await readLog(parts, job, signal);
+  if (snapshots[0] === undefined || replay === undefined)
+    throw refused('the node has found no base');
+  return { base: snapshots[0], replay };
+}
+
+export function replayView({ atMs, untilMs, commitMs }: LogReplay): ReplayInfo {
+  const At = atMs === 0 ? 'latest' : formatRfc3339(atMs);
+  return { At, Until: optionalTime(untilMs), LastCommit: optionalTime(commitMs) };
+}
+
+/** Names the stack's volumes that do not go back with the database. */
+export function momentNotes(view: StoreView, names: readonly string[]): readonly string[] {
+  const others = relatedVolumes(view, names[0] ?? '').filter((one) => !names.includes(one));
+  return others.length === 0 ? [] : [`These volumes stay as they are: ${others.join(', ')}.`];
+}

@@ -1,0 +1,131 @@
+// The steps share one server, and run in order. `SHOAL_TEST_POSTGRES` names the directory with another version's programs.
+import { rm } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+
+import { NativePostgres } from './native-postgres.ts';
+
+let pg: NativePostgres;
+const rows = "select coalesce(string_agg(n::text, ' ' order by n), '') from t";
+const times: Record<string, number> = {};
+
+beforeAll(async () => {
+  pg = await NativePostgres.start();
+}, 120_000);
+afterAll(() => pg.close());
+
+/** Returns a time just after the commits. */
+async function after(...statements: string[]): Promise<number> {
+  await pg.sql(...statements);
+  const atMs = Date.now();
+  await sleep(5);
+  return atMs;
+}
+
+const logSnapshots = () => pg.parts.repository(pg.access('log')).snapshots(pg.signal);
+
+describe('a shipped log', { timeout: 300_000 }, () => {
+  test('restores each moment, also before a DROP DATABASE and after the last commit', async () => {
+    times.early = await after(
+      'create table t (n int)',
+      'insert into t values (1)',
+      'create database other',
+    );
+    await pg.backUp();
+    times.base = await after('select');
+    times.two = await after('insert into t values (2)');
+    times.three = await after('select pg_switch_wal()', 'insert into t values (3)');
+    await pg.ship();
+    const large = 'create table large as select generate_series(1, 400000)';
+    times.four = await after(large, 'insert into t values (4)');
+    times.last = await after('drop database other', 'delete from t where n = 1');
+    await pg.ship();
+    expect(await pg.queryAt(times.base, rows)).toBe('1');
+    expect(await pg.queryAt(times.two, rows)).toBe('1 2');
+    const others = "select count(*) from pg_database where datname = 'other' and datconnlimit = -1";
+    expect(await pg.queryAt(times.four, `select (${rows}), (${others})`)).toBe('1 2 3 4,1');
+    expect(await pg.queryAt(times.last, rows)).toBe('2 3 4');
+  });
+
+  test('refuses a time outside its range with the nearest that works', async () => {
+    await expect(pg.plan(times.early)).rejects.toThrow(/outside.*nearest that can be restored: 2/);
+    await expect(pg.plan(Date.now() + 60_000)).rejects.toThrow('outside');
+  });
+
+  test('continues after a crash, and uploads nothing while the server is idle', async () => {
+    const { chain } = await pg.ship();
+    await pg.sh('pg_ctl stop -m immediate');
+    await pg.startServer();
+    times.five = await after('insert into t values (5)');
+    expect(await pg.ship()).toMatchObject({ chain, isCurrent: true });
+    expect(await pg.queryAt(times.five, rows)).toBe('2 3 4 5');
+    let before;
+    let now = await pg.ship();
+    let count;
+    do {
+      [before, count] = [now, (await logSnapshots()).length];
+      now = await pg.ship();
+    } while (now.position !== before.position);
+    expect([(await logSnapshots()).length, now.untilMs > before.untilMs]).toEqual([count, true]);
+  });
+
+  test('begins a new chain when an older copy is put back, also one that has overtaken it', async () => {
+    const { chain } = await pg.ship();
+    await pg.sh(
+      'pg_ctl stop -m immediate; rm -r _data; cp -a copy/_data .; rm _data/postmaster.pid',
+    );
+    await pg.startServer();
+    await pg.sql(
+      'select pg_switch_wal()',
+      'create table large as select generate_series(1, 900000)',
+    );
+    expect((await pg.ship()).chain).not.toBe(chain);
+    times.gap = await after('select');
+    await pg.backUp();
+    times.six = await after('insert into t values (6)');
+    await pg.ship();
+    expect((await pg.plan()).ranges).toHaveLength(2);
+    await expect(pg.plan(times.gap)).rejects.toThrow('in a gap');
+    expect(await pg.queryAt(times.six, rows)).toBe('1 6');
+    expect(await pg.queryAt(times.five, rows)).toBe('2 3 4 5');
+  });
+
+  test('does not take a lost snapshot for its end', async () => {
+    await pg.sql('insert into t values (7)');
+    await pg.ship();
+    const { snapshots } = await pg.plan(times.six);
+    await rm(`${pg.root}/log/snapshots/${(await logSnapshots()).at(-1).id}`);
+    const refusal = await pg.plan(0, snapshots[0].id).catch(String);
+    const [, time] = /missing.*run "restore --at (\S+Z)"/.exec(refusal);
+    expect(await pg.queryAt(Date.parse(time), rows)).toBe('1 6');
+  });
+
+  test("limits its slot, but not the user's, and leaves nothing when it ends", async () => {
+    const limit = async () => {
+      await sleep(200);
+      return await pg.sql('show max_slot_wal_keep_size');
+    };
+    expect(await limit()).not.toBe('-1');
+    await pg.sql("select pg_create_physical_replication_slot('mine')");
+    await pg.ship();
+    expect(await limit()).toBe('-1');
+    await pg.sql("select pg_drop_replication_slot('mine')");
+    await pg.ship();
+    await limit();
+    await pg.ship({ ends: true });
+    expect([await limit(), await pg.sql('select count(*) from pg_replication_slots')]).toEqual([
+      '-1',
+      '0',
+    ]);
+  });
+
+  test('names a setting that makes it useless, and creates no slot', async () => {
+    await pg.sh('pg_ctl stop');
+    await pg.startServer('-c fsync=off');
+    expect(await pg.ship()).toMatchObject({
+      isLasting: true,
+      error: 'it needs the setting fsync=on',
+    });
+    expect(await pg.sql('select count(*) from pg_replication_slots')).toBe('0');
+  });
+});

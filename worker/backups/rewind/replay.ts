@@ -1,0 +1,237 @@
+// Brings a restored base forward to a commit. The target is the commit's position: with a time, PostgreSQL would fail if
+// no commit follows, and would replay the start of a later DROP DATABASE.
+import { hash } from 'node:crypto';
+
+import type { Clock } from '../../../common/ports/clock.ts';
+import { refused } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
+import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
+import {
+  newBackupResult,
+  type BackupResult,
+  type BackupSnapshot,
+  type OfflineService,
+  type ReadLogJob,
+  type ReplayJob,
+} from '../../../proto/gen/backups.ts';
+import { newLogReplay, type LogReplay } from '../../../proto/gen/objects.ts';
+import type { LocalCopies } from '../../volumes/local-copies.ts';
+import type { OfflineContainers } from '../offline-containers.ts';
+import type { BackupPorts, Repository } from '../port.ts';
+import { describeSnapshot, validOnly } from '../snapshots.ts';
+import type { DataDirectory } from './port.ts';
+import { Segments } from './segments.ts';
+import { rangesOf, runsOf, spansIn, untilOf, type Run, type StoredSpan } from './spans.ts';
+import { baseFor, pathFrom, type LogPath } from './stored-log.ts';
+import { lsnText, segmentName, startOf, type Commit } from './wal-pages.ts';
+
+const mountPath = '/shoal-data';
+const segmentsName = 'shoal-log';
+const otherVersionCode = 90;
+const pollMs = 200;
+/** The offsets of the system identifier and of the last checkpoint's position in `pg_control`. */
+const control = { systemId: 0, checkpoint: 32, length: 40 };
+
+export interface ReplayParts extends Pick<BackupPorts, 'logFiles' | 'repository' | 'scratch'> {
+  readonly copies: Pick<LocalCopies, 'remappedRoot'>;
+  readonly offline: OfflineContainers;
+  readonly clock: Clock;
+}
+
+/** Runs a `ReadLogJob`. */
+export async function readLog(
+  parts: Pick<ReplayParts, 'logFiles' | 'repository' | 'scratch'>,
+  volume: Repository,
+  job: ReadLogJob,
+  signal: AbortSignal,
+): Promise<BackupResult> {
+  const { known, target, command } = job;
+  const log = parts.repository(job.log ?? noRepository());
+  const [all, runs] = await Promise.all([volume.snapshots(signal), runsIn(log, signal)]);
+  const bases = validOnly(all)
+    .map(describeSnapshot)
+    .filter(({ id }) => id === job.snapshot || !job.damagedIds.some((one) => id.startsWith(one)));
+  const ranges = rangesOf(runs, bases, known);
+  if (target === undefined) return newBackupResult({ ranges });
+  const { atMs } = target;
+  const base =
+    bases.find(({ id }) => id === job.snapshot) ?? baseFor({ runs, bases, known }, ranges, atMs);
+  const position = known && known.chain === base.base?.chain ? known.position : 0;
+  const path = pathFrom(base, runs, { atMs, position, command });
+  await using scratch = await parts.scratch(0, signal);
+  const segments = new Segments(parts.logFiles, log, path, scratch.path);
+  const { last } = await segments.commitsAround(atMs || Infinity, signal);
+  const replay = newLogReplay({
+    ...base.base,
+    atMs,
+    position: path.spans.at(-1)?.to ?? 0,
+    commitMs: last?.timeMs ?? 0,
+    untilMs: atMs || Math.max(path.untilMs, untilOf(path.spans, known)),
+  });
+  return newBackupResult({ ranges, snapshots: [base], replay });
+}
+
+/** A replay whose log is known to be complete. */
+export interface Replay {
+  readonly sizeBytes: number;
+  /** @param target holds the restored base as its only entry */
+  run(target: string, signal: AbortSignal): Promise<LogReplay>;
+}
+
+/** Undefined if the snapshot is no base. */
+export async function planReplay(
+  parts: ReplayParts,
+  base: BackupSnapshot,
+  job: ReplayJob | undefined,
+  outer: AbortSignal,
+): Promise<Replay | undefined> {
+  if (job?.target === undefined || base.base === undefined) return undefined;
+  const { target: wanted, command } = job;
+  const log = parts.repository(job.log ?? noRepository());
+  const path = pathFrom(base, await runsIn(log, outer), { ...wanted, command });
+  const run = async (target: string, signal: AbortSignal): Promise<LogReplay> => {
+    const last = await replay(parts, { job, log, path, target }, signal);
+    const untilMs = Math.max(wanted.untilMs, path.untilMs);
+    return { ...wanted, commitMs: last?.timeMs ?? 0, untilMs };
+  };
+  return { sizeBytes: path.spans.reduce((sum, { from, to }) => sum + to - from, 0), run };
+}
+
+async function runsIn(log: Repository, signal: AbortSignal): Promise<readonly Run[]> {
+  return runsOf(spansIn((await log.snapshots(signal)) ?? []));
+}
+
+function noRepository(): never {
+  throw refused('the job names no repository for the log');
+}
+
+/** Returns the last commit, unless the log has none since the base. */
+async function replay(
+  parts: ReplayParts,
+  { job, log, path, target }: { job: ReplayJob; log: Repository; path: LogPath; target: string },
+  signal: AbortSignal,
+): Promise<Commit | undefined> {
+  const { logFiles: files } = parts;
+  const [first] = path.spans;
+  const data = first && (await dataOf(parts, first, target, signal));
+  if (!first || !data) throw refused("the snapshot lacks the database's data directory");
+  const directory = `${data.path}/${segmentsName}`;
+  const bytesIn = (folder: string, from: number, to: number): Promise<Uint8Array> =>
+    files.read(`${folder}/${segmentName(first, from)}`, from % first.segmentBytes, to - from);
+  const isInBase = async ({ from, to }: Commit): Promise<boolean> => {
+    if (to <= Math.max(data.checkpoint, path.base.base?.position ?? 0)) return true;
+    const start = Math.max(from, startOf(to - 1, first.segmentBytes));
+    const both = [directory, `${data.path}/pg_wal`].map((folder) => bytesIn(folder, start, to));
+    return (
+      new Set((await Promise.all(both)).map((bytes) => hash('sha256', bytes, 'hex'))).size === 1
+    );
+  };
+  await files.clear(directory);
+  const segments = new Segments(files, log, path, directory);
+  await segments.fetch(0, signal);
+  const { last, later } = await segments.commitsAround(job.target?.atMs || Infinity, signal);
+  if (later && (await isInBase(later)))
+    throw refused(
+      `the snapshot already has the commit of ${formatRfc3339(later.timeMs)}, because a clock was wrong: choose a time before ${formatRfc3339(path.base.timeMs)}`,
+    );
+  if (last && !(await isInBase(last))) {
+    // Only the base has the start of the first segment.
+    const start = await bytesIn(
+      `${data.path}/pg_wal`,
+      startOf(first.from, first.segmentBytes),
+      first.from,
+    );
+    const place = { offset: 0, size: first.segmentBytes };
+    await files.write(`${directory}/${segmentName(first, first.from)}`, start, place);
+    await files.give(directory, data.owner);
+    await recover(parts, job.services, { data, commit: last }, signal);
+  }
+  await files.remove(directory);
+  return last;
+}
+
+/** A volume may still hold the directory from before a major upgrade. */
+async function dataOf(
+  { logFiles: files }: ReplayParts,
+  { systemId }: StoredSpan,
+  target: string,
+  signal: AbortSignal,
+): Promise<(DataDirectory & { readonly checkpoint: number }) | undefined> {
+  for (const data of await files.dataDirectories(target, signal)) {
+    const bytes = await files.read(`${data.path}/global/pg_control`, 0, control.length);
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    if (
+      bytes.length === control.length &&
+      `${view.getBigInt64(control.systemId, true)}` === systemId
+    )
+      return { ...data, checkpoint: Number(view.getBigUint64(control.checkpoint, true)) };
+  }
+  return undefined;
+}
+
+/** Runs the first of the images that has the data's major version. */
+async function recover(
+  { offline, copies, clock }: ReplayParts,
+  services: readonly OfflineService[],
+  { data, commit }: { data: DataDirectory; commit: Commit },
+  signal: AbortSignal,
+): Promise<void> {
+  const root = (await copies.remappedRoot(signal)) ?? { uid: 0, gid: 0 };
+  const user = `${data.owner.uid - root.uid}:${data.owner.gid - root.gid}`;
+  const script = recoveryScript(mountPath + data.path.slice(data.top.length), commit);
+  for (const one of services) {
+    const service = withContainer(one, { user, command: ['sh', '-c', script] });
+    const run = { service, directories: new Map([[mountPath, data.top]]), hidden: [], env: [] };
+    let ending: { readonly code: number; readonly output: string } | undefined;
+    await offline.run(run, signal, async (container) => {
+      while ((ending = await container.ending()) === undefined) await clock.sleep(pollMs, signal);
+    });
+    if (ending?.code === 0) return;
+    if (ending?.code !== otherVersionCode)
+      throw refused(`PostgreSQL could not replay its log. Nothing was changed: ${ending?.output}`);
+  }
+  throw refused("no image of the service has the snapshot's version of PostgreSQL");
+}
+
+function withContainer(
+  service: OfflineService,
+  fields: { readonly user: string; readonly command: readonly string[] },
+): OfflineService {
+  const { assignment } = service;
+  const { spec } = assignment ?? {};
+  if (!assignment || !spec?.container) return service;
+  const container = { ...spec.container, ...fields };
+  return { ...service, assignment: { ...assignment, spec: { ...spec, container } } };
+}
+
+/** Every setting is a flag, so that none stays in the data. Without workers, no extension's job changes the result. */
+function recoveryScript(directory: string, { from }: Commit): string {
+  const settings = [
+    `data_directory=${directory}`,
+    `restore_command=ln -f ${segmentsName}/%f %p 2>/dev/null`,
+    `recovery_target_lsn=${lsnText(from)}`,
+    'recovery_target_inclusive=on',
+    'recovery_target_timeline=current',
+    'recovery_target_action=promote',
+    ...['hot_standby', 'archive_mode', 'autovacuum', 'ssl', 'logging_collector'].map(
+      (name) => `${name}=off`,
+    ),
+    // The node flushes the whole volume afterwards.
+    'fsync=off',
+    'max_worker_processes=0',
+    // The service's own flags may have raised these.
+    'max_prepared_transactions=200',
+    'max_replication_slots=100',
+    'shared_buffers=256MB',
+    'huge_pages=off',
+    'listen_addresses=127.0.0.1',
+    'unix_socket_directories=',
+    'log_destination=stderr',
+  ];
+  return `cd ${shellQuote(directory)} || exit 1
+[ "$(postgres -V | sed 's/[^0-9]*\\([0-9]*\\).*/\\1/')" = "$(cat PG_VERSION)" ] || exit ${otherVersionCode}
+rm -f postmaster.pid && : >recovery.signal || exit 1
+postgres -D "$PWD" ${settings.map((one) => `-c ${shellQuote(one)}`).join(' ')} &
+until [ ! -e recovery.signal ] && grep -q '^ready' postmaster.pid; do kill -0 $! 2>/dev/null || exit 1; sleep 0.1; done
+kill -INT $! && wait $!`;
+}

@@ -1,0 +1,115 @@
+import { isShoalError } from '../../../common/pure/errors.ts';
+import type { Repository } from '../port.ts';
+import { piecesName } from './archive.ts';
+import type { LogFiles } from './port.ts';
+import type { StoredSpan } from './spans.ts';
+import { brokenLog, type LogPath } from './stored-log.ts';
+import { CommitScanner, segmentName, startOf, type Commit } from './wal-pages.ts';
+
+/** Each start of restic takes about a second, which these many downloads share. */
+const downloadsMax = 3;
+/** The daemon's other work waits while so many bytes are scanned. */
+const scanBytes = 2 ** 20;
+
+export interface Commits {
+  /** The last commit before `later`, which is the first after the moment. */
+  readonly last: Commit | undefined;
+  readonly later: Commit | undefined;
+}
+
+/** Builds the segments of a path's log in a directory, as PostgreSQL's recovery reads them. */
+export class Segments {
+  readonly #files: LogFiles;
+  readonly #repository: Repository;
+  readonly #path: LogPath;
+  readonly #directory: string;
+  readonly #fetched = new Set<StoredSpan>();
+
+  constructor(files: LogFiles, repository: Repository, path: LogPath, directory: string) {
+    this.#files = files;
+    this.#repository = repository;
+    this.#path = path;
+    this.#directory = directory;
+  }
+
+  /** Downloads the spans from this index on. @throws ShoalError with the way to the last good commit */
+  async fetch(first: number, signal: AbortSignal): Promise<void> {
+    const waiting = this.#path.spans.entries().drop(first);
+    const damaged: number[] = [];
+    const work = async (): Promise<void> => {
+      for (let next = waiting.next(); !next.done && damaged.length === 0; next = waiting.next())
+        if (!(await this.#fetchOne(...next.value, signal))) damaged.push(next.value[0]);
+    };
+    const workers = Array.from({ length: downloadsMax }, work);
+    await Promise.allSettled(workers);
+    await Promise.all(workers);
+    if (damaged.length > 0) throw brokenLog(this.#path, Math.min(...damaged), 'damaged');
+  }
+
+  /** Reads backwards, span by span, until it finds a commit up to that time. */
+  async commitsAround(atMs: number, signal: AbortSignal): Promise<Commits> {
+    let found: Commits = { last: undefined, later: undefined };
+    for (const [index, span] of [...this.#path.spans.entries()].toReversed()) {
+      await this.fetch(index, signal);
+      found = await this.#scan(span, atMs, signal);
+      if (found.last !== undefined) break;
+    }
+    return found;
+  }
+
+  async #scan(first: StoredSpan, atMs: number, signal: AbortSignal): Promise<Commits> {
+    const end = this.#path.spans.at(-1)?.to ?? 0;
+    const scanner = new CommitScanner();
+    let last: Commit | undefined;
+    for (let from = first.from; from < end; from = startOf(from, scanBytes) + scanBytes) {
+      signal.throwIfAborted();
+      const length = Math.min(end, startOf(from, scanBytes) + scanBytes) - from;
+      const file = `${this.#directory}/${segmentName(first, from)}`;
+      const bytes = await this.#files.read(file, from % first.segmentBytes, length);
+      for (const commit of scanner.scan(bytes, from)) {
+        if (commit.timeMs > atMs) return { last, later: commit };
+        last = commit;
+      }
+    }
+    return { last, later: undefined };
+  }
+
+  /** Returns false if the span is damaged. */
+  async #fetchOne(index: number, span: StoredSpan, signal: AbortSignal): Promise<boolean> {
+    if (this.#fetched.has(span)) return true;
+    const target = `${this.#directory}/span-${index}`;
+    try {
+      await this.#repository.restore(span.snapshotId, target, signal);
+    } catch (error) {
+      if (isShoalError(error, 'corrupt') || isShoalError(error, 'notFound')) return false;
+      throw error;
+    }
+    // The next span repeats its first page, and decides which history that belongs to.
+    const end = this.#path.spans[index + 1]?.from ?? span.to;
+    const isWhole = await this.#join(span, `${target}/${piecesName}`, end);
+    await this.#files.remove(target);
+    this.#fetched.add(span);
+    return isWhole;
+  }
+
+  /** Returns false unless the pieces reach `end` without a hole. */
+  async #join(span: StoredSpan, pieces: string, end: number): Promise<boolean> {
+    const { segmentBytes: size } = span;
+    let reached = span.from;
+    for (const piece of await this.#files.list(pieces)) {
+      const from = parseInt(piece.name, 16);
+      if (from >= end) break;
+      if (!(from <= reached)) return false;
+      const length = Math.min(piece.size, end - from);
+      const source = `${pieces}/${piece.name}`;
+      const segment = `${this.#directory}/${segmentName(span, from)}`;
+      if (length === size) await this.#files.move(source, segment);
+      else {
+        const bytes = await this.#files.read(source, 0, length);
+        await this.#files.write(segment, bytes, { offset: from % size, size });
+      }
+      reached = from + length;
+    }
+    return reached >= end;
+  }
+}

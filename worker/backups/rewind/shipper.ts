@@ -1,0 +1,188 @@
+import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
+import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
+import { errorOf } from '../../../common/run/failures.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import {
+  newLogShipping,
+  type LogShipping,
+  type ResticRepository,
+  type ShipLogJob,
+} from '../../../proto/gen/backups.ts';
+import { deadlines } from '../../deadlines.ts';
+import type { LocalCopies } from '../../volumes/local-copies.ts';
+import { mounts } from '../../volumes/users.ts';
+import type { BackupPorts } from '../port.ts';
+import { describeSnapshot, validOnly } from '../snapshots.ts';
+import { LogArchive, type ArchiveParts } from './archive.ts';
+import { PostgresServer, type ServerFacts } from './server.ts';
+import { releaseSlot, tendSlot, whyUseless } from './slot.ts';
+
+/** From the start of one round to the next. With its upload, a commit is stored within half a minute. */
+const roundMs = 25_000;
+/** The first wait for a server that does not answer. It doubles up to `roundMs`. */
+const retryMs = 1000;
+const tidyMs = 3_600_000;
+
+export interface ShipperParts extends ArchiveParts, Pick<BackupPorts, 'containers' | 'repository'> {
+  readonly copies: Pick<LocalCopies, 'host'>;
+  /** True while a job reads the repository, which a prune would disturb. */
+  readonly isRead: (location: string) => boolean;
+}
+
+/** Ships one database's log in rounds. It needs no leader once it has the repository's keys, which it keeps only in memory. */
+export class LogShipper {
+  readonly #parts: ShipperParts;
+  readonly #wanted = new Wakeup();
+  readonly #roundEnded = new Wakeup();
+  #job: ShipLogJob;
+  #access: { readonly log: ResticRepository; readonly bases: ResticRepository } | undefined;
+  #archive: { readonly key: string; readonly log: LogArchive } | undefined;
+  #status = newLogShipping();
+  readonly #rounds = { begun: 0, ended: 0 };
+  /** On the monotonic clock. */
+  readonly #times: { askedMs: number; currentMs: number; tidiedMs: number };
+
+  constructor(parts: ShipperParts, job: ShipLogJob) {
+    this.#parts = parts;
+    this.#job = job;
+    const nowMs = parts.clock.nowMs();
+    this.#times = { askedMs: nowMs, currentMs: nowMs, tidiedMs: nowMs };
+  }
+
+  /** Takes the leader's latest settings. */
+  configure(job: ShipLogJob, bases: ResticRepository): void {
+    this.#job = job;
+    this.#times.askedMs = this.#parts.clock.nowMs();
+    if (job.log !== undefined) this.#access = { log: job.log, bases };
+  }
+
+  /** With `isUrgent`, it waits for a round that begins now. */
+  async status(isUrgent: boolean, signal: AbortSignal): Promise<LogShipping> {
+    const round = isUrgent ? this.#rounds.begun + 1 : 0;
+    if (isUrgent) this.#wanted.notify();
+    while (this.#rounds.ended < round) await this.#roundEnded.next(signal);
+    return {
+      ...this.#status,
+      lagMs: Math.floor(this.#parts.clock.nowMs() - this.#times.currentMs),
+    };
+  }
+
+  /** Ends once the server has left the node, and the leader no longer asks. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
+    await using _ = { [Symbol.asyncDispose]: () => this.#close() };
+    for (let waitMs = retryMs; ;) {
+      const startedMs = clock.nowMs();
+      this.#rounds.begun += 1;
+      const outcome = await this.#tryRound(signal);
+      this.#rounds.ended += 1;
+      this.#roundEnded.notify();
+      if (outcome === 'absent' && startedMs - this.#times.askedMs > deadlines.logIdleMs) return;
+      if (outcome === 'behind') continue;
+      if (outcome === 'current') await errorOf(this.#tidy(signal), signal);
+      const durationMs = outcome === 'current' ? startedMs + roundMs - clock.nowMs() : waitMs;
+      waitMs = outcome === 'failed' ? Math.min(2 * waitMs, roundMs) : retryMs;
+      await this.#wanted.waitUpTo({ clock, durationMs: Math.max(1, durationMs), signal });
+    }
+  }
+
+  async #tryRound(signal: AbortSignal): Promise<'absent' | 'behind' | 'current' | 'failed'> {
+    const startedMs = this.#parts.clock.nowMs();
+    try {
+      const [server] = await findServers(this.#parts, this.#job, signal);
+      const outcome = server ? await this.#round(server, signal) : 'absent';
+      if (outcome !== 'behind') this.#times.currentMs = startedMs;
+      this.#status = {
+        ...this.#status,
+        error: '',
+        isLasting: false,
+        isCurrent: outcome === 'current',
+      };
+      return outcome;
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      const isLasting = error.fields['isLasting'] === true;
+      this.#status = { ...this.#status, error: error.message, isLasting, isCurrent: false };
+      return 'failed';
+    }
+  }
+
+  async #round(
+    server: PostgresServer,
+    signal: AbortSignal,
+  ): Promise<'absent' | 'behind' | 'current'> {
+    const facts = await this.#prepare(server, signal);
+    if (facts.isTemporary) return 'absent';
+    await using group = new TaskGroup(signal);
+    // Storage that hangs must not keep the slot from its limit.
+    group.spawn('slot', async (inner) => {
+      for (;;) {
+        await this.#parts.clock.sleep(roundMs, inner);
+        await errorOf(this.#prepare(server, inner), inner);
+      }
+    });
+    const archive = await this.#opened(signal);
+    try {
+      const { chain, to, untilMs } = await archive.ship(server, facts, signal);
+      this.#status = { ...this.#status, chain, position: to, untilMs };
+      return to === facts.flushed ? 'current' : 'behind';
+    } catch (error) {
+      // Only the repository knows whether a failed upload has arrived.
+      if (archive.end !== undefined) await this.#close();
+      throw error;
+    }
+  }
+
+  /** @throws ShoalError with the field `isLasting` if the server's log is useless */
+  async #prepare(server: PostgresServer, signal: AbortSignal): Promise<ServerFacts> {
+    const facts = await server.facts(this.#job.path, this.#archive?.log.end?.tail ?? 0, signal);
+    if (facts.isTemporary) return facts;
+    const isLinked = facts.slot === null && (await server.hasLinkedLog(facts, signal));
+    const why = isLinked ? 'its pg_wal is a link to another place' : whyUseless(facts, this.#job);
+    await (why === undefined ? tendSlot : releaseSlot)(server, facts, signal);
+    if (why === undefined) return facts;
+    throw new ShoalError('failedPrecondition', why, { fields: { isLasting: true } });
+  }
+
+  async #opened(signal: AbortSignal): Promise<LogArchive> {
+    const access = this.#access?.log;
+    if (access === undefined) throw refused('the node has not got the keys of the location');
+    const key = JSON.stringify([access.location, access.password, ...access.environment]);
+    if (this.#archive?.key === key) return this.#archive.log;
+    await this.#close();
+    const log = await LogArchive.open(this.#parts, this.#parts.repository(access), signal);
+    this.#archive = { key, log };
+    return log;
+  }
+
+  async #tidy(signal: AbortSignal): Promise<void> {
+    const { clock, repository, isRead } = this.#parts;
+    const access = this.#access;
+    if (!access || clock.nowMs() - this.#times.tidiedMs < tidyMs || isRead(access.log.location))
+      return;
+    this.#times.tidiedMs = clock.nowMs();
+    const bases = validOnly(await repository(access.bases).snapshots(signal)).map(describeSnapshot);
+    // A clock that is ahead must expire nothing.
+    const nowMs = Math.min(clock.wallMs(), this.#job.nowMs);
+    await this.#archive?.log.tidy(bases, nowMs - this.#job.windowMs, signal);
+  }
+
+  async #close(): Promise<void> {
+    await this.#archive?.log[Symbol.asyncDispose]();
+    this.#archive = undefined;
+  }
+}
+
+/** The running tasks that mount the volume and are not paused. Without `serviceId`, they may be of any service. */
+export async function findServers(
+  { copies, containers }: ShipperParts,
+  { name, serviceId }: ShipLogJob,
+  signal: AbortSignal,
+): Promise<readonly PostgresServer[]> {
+  return (await copies.host.users(signal))
+    .filter((one) => one.isRunning && mounts(one, name) && taskLabels.taskId in one.labels)
+    .filter(({ labels }) => serviceId === '' || labels[taskLabels.serviceId] === serviceId)
+    .filter(({ containerId }) => containers.isHeld(containerId) !== true)
+    .map(({ containerId }) => new PostgresServer(containers, containerId));
+}

@@ -1,0 +1,75 @@
+import { refused } from '../../../common/pure/errors.ts';
+import { errorOf } from '../../../common/run/failures.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import {
+  newLogShipping,
+  type LogShipping,
+  type ResticRepository,
+  type ShipLogJob,
+} from '../../../proto/gen/backups.ts';
+import { findServers, LogShipper, type ShipperParts } from './shipper.ts';
+import { releaseSlot } from './slot.ts';
+
+interface Entry {
+  readonly shipper: LogShipper;
+  readonly stop: AbortController;
+  ended?: Promise<void>;
+}
+
+/** The node's shippers, which the leader's `ShipLogJob`s begin, configure and end. */
+export class LogShippers {
+  readonly #parts: ShipperParts;
+  readonly #entries = new Map<string, Entry>();
+  readonly #added = new Wakeup();
+
+  constructor(parts: ShipperParts) {
+    this.#parts = parts;
+  }
+
+  /** Runs them until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    await using group = new TaskGroup(signal);
+    for (; !group.signal.aborted; await this.#added.wait(group.signal))
+      for (const [name, entry] of this.#entries) {
+        if (entry.ended !== undefined) continue;
+        const { promise, resolve } = Promise.withResolvers<void>();
+        entry.ended = promise;
+        group.spawn('log shipper', async (inner) => {
+          try {
+            await entry.shipper.run(AbortSignal.any([inner, entry.stop.signal]));
+          } catch (error) {
+            if (!entry.stop.signal.aborted) throw error;
+          } finally {
+            this.#entries.delete(name);
+            resolve();
+          }
+        });
+      }
+  }
+
+  async serve(bases: ResticRepository, job: ShipLogJob, signal: AbortSignal): Promise<LogShipping> {
+    if (job.ends) return await this.#end(job, signal);
+    const { shipper } = this.#entries.getOrInsertComputed(job.name, () => ({
+      shipper: new LogShipper(this.#parts, job),
+      stop: new AbortController(),
+    }));
+    shipper.configure(job, bases);
+    this.#added.notify();
+    return await shipper.status(job.isUrgent, signal);
+  }
+
+  /** @throws ShoalError unless a server has dropped the slot */
+  async #end(job: ShipLogJob, signal: AbortSignal): Promise<LogShipping> {
+    const entry = this.#entries.get(job.name);
+    entry?.stop.abort();
+    await entry?.ended;
+    for (const server of await findServers(this.#parts, job, signal)) {
+      const release = server
+        .facts('/', 0, signal)
+        .then((facts) => releaseSlot(server, facts, signal));
+      if ((await errorOf(release, signal)) === undefined) return newLogShipping();
+    }
+    throw refused('no PostgreSQL answers on the volume');
+  }
+}
