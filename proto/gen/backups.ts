@@ -102,7 +102,9 @@ export type BackupJobJob =
   | { readonly kind: 'exportSnapshot'; readonly value: SnapshotPathJob }
   /** The repository of these two is the volume's. */
   | { readonly kind: 'shipLog'; readonly value: ShipLogJob }
-  | { readonly kind: 'readLog'; readonly value: ReadLogJob };
+  | { readonly kind: 'readLog'; readonly value: ReadLogJob }
+  /** Changes nothing, and refuses as `swap` would, or for a device as `stage` would. */
+  | { readonly kind: 'checkSwap'; readonly value: RestoreVolumeJob };
 
 export interface BackupJob {
   /** The node uses it for this job and stores nothing of it. */
@@ -290,13 +292,19 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'checkSwap': {
+      const mark = writer.begin(7682);
+      writeRestoreVolumeJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 802, 803, 840, 841, 950, 951];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 802, 803, 840, 841, 950, 951, 960];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -460,6 +468,12 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 7610: {
         const outerEnd = reader.enter('readLog');
         value.job = { kind: 'readLog', value: readReadLogJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7682: {
+        const outerEnd = reader.enter('checkSwap');
+        value.job = { kind: 'checkSwap', value: readRestoreVolumeJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -1260,17 +1274,13 @@ export function readTreeDifference(reader: Reader): TreeDifference {
 }
 
 export interface ListSnapshotsJob {
-  /** The `size_bytes` of this snapshot is to be the disk space that its restore needs. */
-  readonly measuredId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
 /** A ListSnapshotsJob of `fields`, with defaults for the rest. */
 export function newListSnapshotsJob(fields: Partial<ListSnapshotsJob> = {}): ListSnapshotsJob {
-  const value: ListSnapshotsJob = {
-    measuredId: fields.measuredId ?? '',
-  };
+  const value: ListSnapshotsJob = {};
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
 
@@ -1287,26 +1297,17 @@ export function decodeListSnapshotsJob(bytes: Uint8Array): ListSnapshotsJob {
 }
 
 export function writeListSnapshotsJob(writer: Writer, value: ListSnapshotsJob): void {
-  if (value.measuredId !== '') writer.string(7522, value.measuredId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const listSnapshotsJobFields: readonly number[] = [940];
+const listSnapshotsJobFields: readonly number[] = [];
 
 export function readListSnapshotsJob(reader: Reader): ListSnapshotsJob {
-  const value: Draft<ListSnapshotsJob> = {
-    measuredId: '',
-  };
+  const value: Draft<ListSnapshotsJob> = {};
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
     const tag = reader.tag();
-    switch (tag) {
-      case 7522:
-        value.measuredId = reader.string('measuredId');
-        break;
-      default:
-        unknown = reader.skip(tag, listSnapshotsJobFields, unknown);
-    }
+    unknown = reader.skip(tag, listSnapshotsJobFields, unknown);
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;
@@ -1330,6 +1331,8 @@ export interface HousekeepingJob {
   readonly keptSets: readonly string[];
   /** If set, the bases that restore this much time stay whatever `keep` says. */
   readonly windowMs: number;
+  /** Prefixes of the ids of snapshots whose set is incomplete. They make no other snapshot expire. */
+  readonly incompleteIds: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1345,6 +1348,7 @@ export function newHousekeepingJob(fields: Partial<HousekeepingJob> = {}): House
     verifiedId: fields.verifiedId ?? '',
     keptSets: fields.keptSets ?? noItems,
     windowMs: fields.windowMs ?? 0,
+    incompleteIds: fields.incompleteIds ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1374,10 +1378,11 @@ export function writeHousekeepingJob(writer: Writer, value: HousekeepingJob): vo
   if (value.verifiedId !== '') writer.string(2002, value.verifiedId);
   for (const item of value.keptSets) writer.string(7122, item);
   if (value.windowMs !== 0) writer.uint64(7600, value.windowMs, 'HousekeepingJob.windowMs');
+  for (const item of value.incompleteIds) writer.string(7690, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const housekeepingJobFields: readonly number[] = [1, 2, 3, 4, 220, 250, 890, 950];
+const housekeepingJobFields: readonly number[] = [1, 2, 3, 4, 220, 250, 890, 950, 961];
 
 export function readHousekeepingJob(reader: Reader): HousekeepingJob {
   const value: Draft<HousekeepingJob> = {
@@ -1389,6 +1394,7 @@ export function readHousekeepingJob(reader: Reader): HousekeepingJob {
     verifiedId: '',
     keptSets: noItems,
     windowMs: 0,
+    incompleteIds: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1420,6 +1426,9 @@ export function readHousekeepingJob(reader: Reader): HousekeepingJob {
         break;
       case 7600:
         value.windowMs = reader.uint64('windowMs');
+        break;
+      case 7690:
+        value.incompleteIds = reader.added('incompleteIds', value.incompleteIds, reader.string('incompleteIds'));
         break;
       default:
         unknown = reader.skip(tag, housekeepingJobFields, unknown);

@@ -42,8 +42,15 @@ import { piecesOf } from '../../proto/streams/join.ts';
 
 const engineRetryMs = 2000;
 const sweepMs = 300_000;
-/** The jobs that read a snapshot's data without holding its volume. A prune would make that data look lost. */
-const readers = new Set(['dump', 'listFiles', 'exportSnapshot', 'testRestore', 'loadImage']);
+/** The jobs that read a snapshot's data, perhaps without holding its volume. A prune would make that data look lost. */
+const readers = new Set([
+  'dump',
+  'listFiles',
+  'exportSnapshot',
+  'testRestore',
+  'loadImage',
+  'stage',
+]);
 
 export interface BackupServerParts extends VolumeBackupParts, ImageJobParts, OfflineParts {
   readonly engine: OfflineParts['engine'];
@@ -151,7 +158,7 @@ export class BackupServer implements StreamHandler {
         await openOrCreate(repository, signal);
         return newBackupResult({ repositoryExists: true });
       case 'list':
-        return await list(repository, signal, job.value.measuredId);
+        return await list(repository, signal);
       case 'backUp':
         return await (job.value.pass === BackupPass.passStandby
           ? this.#standby.run(access, job.value, signal)
@@ -160,6 +167,7 @@ export class BackupServer implements StreamHandler {
         return await this.#housekeeper.run(repository, access.location, job.value, signal);
       case 'stage':
         return await this.#stage(repository, await withService(job.value, stream), signal);
+      case 'checkSwap':
       case 'swap':
       case 'discard':
         await this.#restore[job.kind](job.value, signal);
@@ -235,17 +243,9 @@ function resultOf(snapshot: BackupSnapshot): BackupResult {
   return newBackupResult({ snapshots: [snapshot] });
 }
 
-async function list(
-  repository: Repository,
-  signal: AbortSignal,
-  measuredId = '',
-): Promise<BackupResult> {
+async function list(repository: Repository, signal: AbortSignal): Promise<BackupResult> {
   const all = await repository.snapshots(signal);
-  const snapshots = await Array.fromAsync(validOnly(all).map(describeSnapshot), async (one) =>
-    one.id === measuredId
-      ? { ...one, sizeBytes: await repository.restoredBytes(one, signal) }
-      : one,
-  );
+  const snapshots = validOnly(all).map(describeSnapshot);
   return newBackupResult({ snapshots, repositoryExists: all !== undefined });
 }
 

@@ -66,9 +66,10 @@ export class Housekeeper {
   async #tidy(
     repository: Repository,
     location: string,
-    { keep, series, nowMs, expiredIds, verifiedId, keptSets, windowMs }: HousekeepingJob,
+    job: HousekeepingJob,
     signal: AbortSignal,
   ): Promise<BackupResult> {
+    const { keep, series, nowMs, expiredIds, verifiedId, keptSets, incompleteIds, windowMs } = job;
     const all = await repository.snapshots(signal);
     if (all === undefined) return newBackupResult();
     // On append-only storage this throws, before a prune could upload repacked copies of the data.
@@ -78,6 +79,9 @@ export class Housekeeper {
       (each) => series === '' || factOf(each, 'series') === asTagValue(series),
     );
     const expired = new Set(keep === undefined ? [] : expiredSnapshots(own, keep, nowMs));
+    const whole = own.filter(({ id }) => !incompleteIds.some((prefix) => id.startsWith(prefix)));
+    const expiredWhole = new Set(keep && expiredSnapshots(whole, keep, nowMs));
+    for (const each of whole) if (!expiredWhole.has(each)) expired.delete(each);
     const kept = new Set(keptSets.map(backupOfSet));
     const bases = windowMs ? neededBases(own.map(describeSnapshot), nowMs - windowMs) : [];
     for (const each of expired) {

@@ -52,6 +52,8 @@ export interface PathTarget {
 
 /** Restores a host path that is absent or holds no file, and refuses any other. Each step can be repeated. */
 export interface PathFiles {
+  /** Refuses if the path has files that are not this restore's. */
+  check(target: PathTarget, signal: AbortSignal): Promise<void>;
   /** `fill` writes the new content as the only entry of `target`. */
   stage(
     path: PathTarget,

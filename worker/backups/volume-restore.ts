@@ -1,6 +1,6 @@
 import { planReplay, type ReplayParts } from './rewind/replay.ts';
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
-import { lastingRefusal, refused, ShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, lastingRefusal, refused, ShoalError } from '../../common/pure/errors.ts';
 import {
   newBackupResult,
   type BackupResult,
@@ -12,7 +12,6 @@ import { CopyState, type LogReplay } from '../../proto/gen/objects.ts';
 import {
   awaitStop,
   isLiveAt,
-  usedBy,
   type CopyRepair,
   type Hold,
   type LocalCopies,
@@ -53,7 +52,8 @@ export function swapRepair(files: BackupFiles): CopyRepair {
 export class VolumeRestore {
   readonly #parts: VolumeRestoreParts;
   /** When `removeLeftovers` first saw each staged tree, by operation. */
-  #stagedSince: ReadonlyMap<string, number> = new Map();
+  readonly #stagedSince = new Map<string, number>();
+  #holds = 0;
 
   constructor(parts: VolumeRestoreParts) {
     this.#parts = parts;
@@ -91,13 +91,12 @@ export class VolumeRestore {
     const { copies, files } = this.#parts;
     const { name, operationId, replacedId, keepAs } = job;
     await this.#target(job, outer);
-    await copies.hold(name, { activity: 'restoring', preempt: true }, outer, async ({ signal }) => {
+    await this.#hold(name, outer, async ({ signal }) => {
       const volume = await this.#target(job, signal);
       if (volume && (await files.staged(volume))?.operationId === operationId) return;
       if (isUndone(volume, job)) return;
       requireFreeId(volume, job);
-      const foreign = await copies.foreignUser(name, signal);
-      if (foreign !== undefined) throw usedBy(name, foreign);
+      await copies.refuseForeignUser(name, signal);
       if (replacedId === '' || job.sourceName) return await this.#stageCopy(volume, job, signal);
       if (!volume?.replaced?.some(({ id }) => id === replacedId))
         throw refused(
@@ -108,11 +107,24 @@ export class VolumeRestore {
     });
   }
 
+  /** Lets a set fail before its first swap. The tasks on a node's copy still run. */
+  checkSwap(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
+    const { copies, paths } = this.#parts;
+    return this.#hold(job.name, outer, async (hold) => {
+      const { signal } = hold;
+      await (job.ofCopy ? copies.refuseForeignUser(job.name, signal) : hold.excludeContainers());
+      if (job.isDevice) return await this.#fillDevice(job, hold);
+      if (isHostPath(job.name)) return await paths.check(job, signal);
+      const { volume, isSwapped } = await this.#stagedTarget(job, signal);
+      if (!isSwapped) await this.#checkReplaceable(volume, job, signal);
+    });
+  }
+
   async swap(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
-    const { copies, files } = this.#parts;
+    const { files } = this.#parts;
     if (isHostPath(job.name)) return await this.#placePath(job, outer);
     await this.#stagedTarget(job, outer);
-    await copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
+    await this.#hold(job.name, outer, async (hold) => {
       const { volume, isSwapped } = await this.#stagedTarget(job, hold.signal);
       if (!isSwapped) {
         await (job.ofCopy ? awaitStop(this.#parts, job.name, hold) : hold.excludeContainers());
@@ -146,12 +158,11 @@ export class VolumeRestore {
   async removeLeftovers(signal: AbortSignal): Promise<void> {
     const { copies, files, clock } = this.#parts;
     const options = { activity: 'cleaning up after a restore', preempt: false };
-    const since = new Map<string, number>();
     const isAbandoned = async (volume: HostVolume): Promise<boolean> => {
       const staged = await files.staged(volume);
-      if (staged?.isSwapped !== false) return false;
+      if (staged?.isSwapped !== false || this.#holds > 0) return false;
       const sinceMs = this.#stagedSince.get(staged.operationId) ?? clock.nowMs();
-      since.set(staged.operationId, sinceMs);
+      this.#stagedSince.set(staged.operationId, sinceMs);
       return clock.nowMs() - sinceMs >= deadlines.stagedRestoreMs;
     };
     for (const volume of await copies.host.list(signal)) {
@@ -162,7 +173,21 @@ export class VolumeRestore {
         await (stays ? files.settle(volume) : files.discard(volume));
       });
     }
-    this.#stagedSince = since;
+  }
+
+  /** A staged tree may be waiting for this work on another volume of its set, so its time starts again. */
+  async #hold(
+    name: string,
+    outer: AbortSignal,
+    work: (hold: Hold) => Promise<void>,
+  ): Promise<void> {
+    this.#holds += 1;
+    try {
+      await this.#parts.copies.hold(name, { activity: 'restoring', preempt: true }, outer, work);
+    } finally {
+      this.#holds -= 1;
+      this.#stagedSince.clear();
+    }
   }
 
   async #stageCopy(
@@ -255,7 +280,7 @@ export class VolumeRestore {
     fill: Fill,
   ): Promise<void> {
     const { copies, files, paths } = this.#parts;
-    return copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
+    return this.#hold(job.name, outer, async (hold) => {
       const { signal } = hold;
       const stagePath = (at: PathTarget): Promise<void> =>
         paths.stage(at, sizeBytes, (target) => fill(target, hold), signal);
@@ -263,8 +288,7 @@ export class VolumeRestore {
       if (job.isDevice) return await this.#fillDevice(job, hold, stagePath);
       const existing = await this.#target(job, signal);
       if (existing !== undefined) await this.#checkReplaceable(existing, job, signal);
-      const foreign = await copies.foreignUser(job.name, signal);
-      if (foreign !== undefined) throw usedBy(job.name, foreign);
+      await copies.refuseForeignUser(job.name, signal);
       const staged = existing && (await files.staged(existing));
       if (staged?.operationId === job.operationId) return;
       requireFreeId(existing, job);
@@ -290,18 +314,17 @@ export class VolumeRestore {
   }
 
   #placePath(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
-    const { copies, paths } = this.#parts;
-    return copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
+    return this.#hold(job.name, outer, async (hold) => {
       await hold.excludeContainers();
-      await paths.place(job, hold.signal);
+      await this.#parts.paths.place(job, hold.signal);
     });
   }
 
-  /** Nothing keeps a container from the staged files, so the tasks stop first, and the files go in place at once. */
+  /** Nothing keeps a container from the staged files, so the tasks stop first, and the files go in place at once. Without `stage`, it only checks. */
   async #fillDevice(
     job: RestoreVolumeJob,
     hold: Hold,
-    stage: (target: PathTarget) => Promise<void>,
+    stage?: (target: PathTarget) => Promise<void>,
   ): Promise<void> {
     const { copies, paths } = this.#parts;
     const { name, labels, options } = job;
@@ -313,8 +336,15 @@ export class VolumeRestore {
     );
     await using device = await copies.host.openDevice?.(name, signal);
     if (device === undefined) throw refused(`volume ${name} on the node is not on a local device`);
-    await awaitStop(this.#parts, name, hold);
     const target = { ...job, name: device.directory };
+    await paths.check(target, signal).catch((error: unknown) => {
+      if (!isShoalError(error, 'failedPrecondition')) throw error;
+      throw lastingRefusal(
+        `Shoal never overwrites a device, and that of volume ${name} has files: keep its service off the node, and move them away`,
+      );
+    });
+    if (stage === undefined) return;
+    await awaitStop(this.#parts, name, hold);
     await stage(target);
     await paths.place(target, signal);
   }

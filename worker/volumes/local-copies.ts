@@ -172,6 +172,11 @@ export class LocalCopies {
     return foreign.find((user) => mounts(user, name))?.containerName;
   }
 
+  async refuseForeignUser(name: string, signal: AbortSignal): Promise<void> {
+    const foreign = await this.foreignUser(name, signal);
+    if (foreign !== undefined) throw usedBy(name, foreign);
+  }
+
   /**
    * The container that must stop before the copy first becomes a home, such as one left by Compose.
    * The managers cannot tell for a host path, which is in the inventory only once it has a record.
@@ -227,8 +232,7 @@ export async function awaitStop(
   name: string,
   hold: Hold,
 ): Promise<void> {
-  const foreign = await copies.foreignUser(name, hold.signal);
-  if (foreign !== undefined) throw usedBy(name, foreign);
+  await copies.refuseForeignUser(name, hold.signal);
   while (await errorOf(hold.excludeContainers(), hold.signal)) await clock.sleep(250, hold.signal);
 }
 

@@ -215,7 +215,7 @@ export async function requireCommits(
   if (lack !== undefined) throw lastingRefusal(`${lack}: stop the service first, which saves them`);
 }
 
-/** Has the servers that keep the volume's data in memory save it. No failure prevents the copy. Undefined if it finds no server. */
+/** Has the servers that keep the volume's data in memory save it. No failure of a server prevents the copy. Undefined if it finds no server. */
 export async function saveMemory(
   { copies: { host }, clock }: { copies: { host: VolumeHost }; clock: Clock },
   name: string,
@@ -229,11 +229,15 @@ export async function saveMemory(
   const users = (await host.users(signal)).filter((one) => one.isRunning && writesTo(one, name));
   const late = `it did not save within ${durationMs / 1000} s`;
   const limit = { clock, durationMs, signal, error: () => new ShoalError('timeout', late) };
-  const saves = users.map(({ containerId }) =>
-    withDeadline(limit, async (timed) => {
+  const saves = users.map(({ containerId, containerName }) =>
+    withDeadline(limit, async (timed): Promise<SaveOutcome | undefined> => {
       const outcome = await host.databases
         ?.save?.(containerId, name, timed, isDryRun)
-        .catch(() => undefined);
+        .catch((cause: unknown) => {
+          if (timed.aborted) return { why: late };
+          const message = `cannot search container ${containerName} for a server that has to save`;
+          throw new ShoalError('unavailable', message, { cause });
+        });
       return outcome?.why && timed.aborted ? { why: late } : outcome;
     }),
   );

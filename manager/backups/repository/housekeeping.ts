@@ -19,6 +19,8 @@ export interface Housekeeping {
   readonly keptSets?: readonly string[];
   /** The bases for this much of a database's log stay too. */
   readonly windowMs?: number;
+  /** See `HousekeepingJob`. */
+  readonly incompleteIds?: readonly string[];
 }
 
 export interface HousekeepingOutcome extends Pick<Taken, 'skippedHousekeeping' | 'warning'> {
@@ -30,7 +32,7 @@ export interface HousekeepingOutcome extends Pick<Taken, 'skippedHousekeeping' |
 export async function runHousekeeping(
   parts: NodeJobParts,
   jobs: NodeJobs,
-  { target, keep, series, expiredIds = [], keptSets = [], windowMs = 0 }: Housekeeping,
+  { target, keep, series, ...rules }: Housekeeping,
   signal: AbortSignal,
 ): Promise<HousekeepingOutcome> {
   const checks = storedBackups(parts.proposer.view, target)?.state.checks;
@@ -41,9 +43,7 @@ export async function runHousekeeping(
   const job = {
     name,
     series,
-    expiredIds,
-    keptSets,
-    windowMs,
+    ...rules,
     verifiedId: checks?.snapshot ?? '',
     keep: keep && newKeepPolicy(keep),
     nowMs: Math.floor(parts.clock.wallMs()),

@@ -45,6 +45,7 @@ const readingJobs: ReadonlySet<string> = new Set<NonNullable<BackupJob['job']>['
   'readLog',
   'testRestore',
   'stage',
+  'checkSwap',
   'swap',
   'discard',
   'loadImage',

@@ -73,8 +73,8 @@ export class NodeBackupClient {
   }
 
   /** Oldest first, and empty if there is no repository. Any node that reaches the storage can list. */
-  async snapshots(signal: AbortSignal, measuredId = ''): Promise<readonly BackupSnapshot[]> {
-    return (await this.#run({ kind: 'list', value: { measuredId } }, signal)).snapshots;
+  async snapshots(signal: AbortSignal): Promise<readonly BackupSnapshot[]> {
+    return (await this.#run({ kind: 'list', value: {} }, signal)).snapshots;
   }
 
   async housekeeping(job: Partial<HousekeepingJob>, signal: AbortSignal): Promise<BackupResult> {
@@ -83,7 +83,7 @@ export class NodeBackupClient {
 
   /** Runs one step of a restore: `stage`, then `swap` once the tasks have stopped, or `discard` after a failure. */
   async restore(
-    step: 'stage' | 'swap' | 'discard',
+    step: 'stage' | 'checkSwap' | 'swap' | 'discard',
     job: Partial<RestoreVolumeJob>,
     signal: AbortSignal,
   ): Promise<BackupResult> {

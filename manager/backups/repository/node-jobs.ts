@@ -17,6 +17,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { withCommonFormat } from '../rules/old-restic.ts';
 import { NodeBackupClient } from './node-client.ts';
+import { wholeSnapshots } from '../rules/snapshot-sets.ts';
 import { volumeRepository } from './repositories.ts';
 import { naming, runStep, type StepPolicy } from '../../leader/node-step.ts';
 import type { ControlParts } from '../../controlapi/control-parts.ts';
@@ -121,9 +122,20 @@ export function jobPartsOf(parts: ControlParts): NodeJobParts {
 
 export function listSnapshots(
   parts: ControlParts,
-  { node, name, measuredId }: { node: NodeRow; name: string; measuredId?: string | undefined },
+  { node, name }: { node: NodeRow; name: string },
   signal: AbortSignal,
 ): Promise<readonly BackupSnapshot[]> {
   const jobs = NodeJobs.ofVolume(jobPartsOf(parts), jobNodeOf(node), name);
-  return jobs.query((client, inner) => client.snapshots(inner, measuredId), signal);
+  return jobs.query((client, inner) => client.snapshots(inner), signal);
+}
+
+/** Like `wholeSnapshots`, for the partners of `newest`. */
+export async function listWhole(
+  snapshots: readonly BackupSnapshot[],
+  newest: BackupSnapshot | undefined,
+  list: (volume: string) => Promise<readonly BackupSnapshot[] | undefined>,
+): Promise<readonly BackupSnapshot[]> {
+  const listings = new Map<string, readonly BackupSnapshot[] | undefined>();
+  for (const other of newest?.partners ?? []) listings.set(other, await list(other));
+  return wholeSnapshots(snapshots, (other) => listings.get(other));
 }

@@ -13,7 +13,7 @@ import { backupMethod } from './backup-method.ts';
 export function mayStop(view: StoreView, volume: VolumeRow): boolean {
   const { success, failures = 0, requested = 0, served = 0 } = volume.backups ?? {};
   // The last snapshot may lack writes because a stop has lost them, so only a user tries again.
-  if (success?.unsaved && failures > 0 && requested <= served) return false;
+  if (success?.unsaved && success.stopReason && failures > 0 && requested <= served) return false;
   if (homeNode(view, volume)?.spec.availability === NodeAvailability.pause) return false;
   // The files that stand in for a failed dump are worth no outage.
   if (backupMethod(view, volume.id).mode === 'command') return false;

@@ -26,7 +26,7 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import { stackOf } from '../../stacks/rules/stack.ts';
 import { lacks } from '../../stacks/rules/stack-copy.ts';
 import { backedUpRows, copiedBy, deviceOn } from './node-copies.ts';
-import { copyName, volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
+import { copyName, isCopyName, volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 
 /** The wait before a first backup, in which a new database initializes and a user can opt out. */
 const firstBackupMs = 60_000;
@@ -148,13 +148,17 @@ function isOptedOut({ backups }: VolumeRow, users: readonly User[]): boolean {
   return users.every(({ service }) => optsOut(service.current.spec));
 }
 
-/** True if one backup runs a command in a service that the other pauses or stops. They must take turns. */
+/** True if one backup runs a command in a service that the other pauses or stops, or if they would halt a service's copies on two nodes. They must take turns. */
 export function interfere(one: Coverage, other: Coverage): boolean {
   const halts = (files: Coverage, { mode, hasExtraDump, source }: Coverage): boolean =>
     (mode === 'command' || hasExtraDump) &&
     files.mode !== 'command' &&
     files.services.some(({ id }) => id === source?.service.id);
-  return halts(one, other) || halts(other, one);
+  const areReplicas =
+    [one, other].some(({ volume }) => isCopyName(volume.id)) &&
+    one.volume.home.nodeId !== other.volume.home.nodeId &&
+    one.services.some(({ id }) => other.services.some((service) => service.id === id));
+  return areReplicas || halts(one, other) || halts(other, one);
 }
 
 /** The latest backup that succeeded, unless it went to a former location. */

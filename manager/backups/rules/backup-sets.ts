@@ -5,6 +5,7 @@ import { isReporting } from '../../store/node-status.ts';
 import type { StoreView } from '../../store/view.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
+import { expectsStop } from './automatic-stop.ts';
 import { backupCoverage, type Coverage } from './backup-coverage.ts';
 import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
 
@@ -57,6 +58,7 @@ export function joinsUnasked(view: StoreView, group: Group): boolean {
   return group.every(
     ({ volume, mode }) =>
       mode !== 'stop' &&
+      !expectsStop(view, volume) &&
       !volume.backups?.failures &&
       activeOperation(volume) === undefined &&
       isReporting(homeNode(view, volume)),
@@ -77,6 +79,9 @@ function placesOf({ services, volume }: Coverage): readonly string[] {
   return services.map(({ id }) => `${id} ${volume.home.nodeId}`);
 }
 
-function stacksOf({ services }: Coverage): readonly string[] {
-  return services.flatMap(({ current }) => stackOf(current.spec) || []);
+/** A stack that only reads a volume must not pause its writers. */
+function stacksOf({ services, writers }: Coverage): readonly string[] {
+  return services
+    .filter(({ id }) => writers.some((slot) => slot.startsWith(`${id}.`)))
+    .flatMap(({ current }) => stackOf(current.spec) || []);
 }

@@ -219,6 +219,8 @@ export function afterAttempt(
     ? state.dueAtMs && nextDueMs(calendar, state.schedule, state.dueAtMs - 1)
     : nextDueMs(calendar, state.schedule, result.coversUntilMs ?? endedAtMs);
   const { snapshot, sizeBytes, pause, storageHost = '', storageNode, skippedHousekeeping } = result;
+  // The reason of a stop that has lost writes stays until a snapshot has all, so that `mayStop` remembers it.
+  const lossyStop = result.unsaved && state.success?.unsaved ? state.success.stopReason : '';
   const success = {
     snapshot,
     sizeBytes,
@@ -228,7 +230,7 @@ export function afterAttempt(
     hasFiles: result.hasFiles === true,
     state: result.state,
     unsaved: result.unsaved,
-    stopReason: result.stopReason ?? '',
+    stopReason: result.stopReason || lossyStop,
     chain: result.chain ?? '',
     atMs: endedAtMs,
   };

@@ -1,15 +1,11 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import { humanBytes } from '../../../common/pure/text/byte-size.ts';
-import { invalid, isShoalError, refused } from '../../../common/pure/errors.ts';
+import { invalid } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newBackupSuccess, type LogReplay } from '../../../proto/gen/objects.ts';
-import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
 import type { RestoreRequest, RestoreResponse } from '../../../proto/http/volume-backups.ts';
-import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
-import { isHostPath } from '../../volumes/rules/policy.ts';
 import { missingBackupNote } from '../rules/lost-backup.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -29,11 +25,7 @@ import {
   wantedMs,
 } from './restore-moment.ts';
 import { jobPartsOf } from '../repository/node-jobs.ts';
-import { restoredPair } from './pair-restore.ts';
-import { pairReportOf } from '../../standby/rules/pairs.ts';
-import { requirePairSpace } from '../../../common/pure/standby/pair-space.ts';
 import { dumpNotes, filledByDumps } from './dump-restore.ts';
-import { deadlines } from '../../deadlines.ts';
 import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import type { ControlParts } from '../../controlapi/control-parts.ts';
 import { oneTarget, backedUpRow } from '../rules/node-copies.ts';
@@ -49,7 +41,6 @@ interface RestoreStarterParts extends ControlParts {
     node: NodeRow,
     name: string,
     signal: AbortSignal,
-    measuredId?: string,
   ) => Promise<readonly BackupSnapshot[]>;
 }
 
@@ -82,12 +73,8 @@ export class RestoreStarter {
     const filled = filledByDumps(proposer.view, set);
     const names = [...new Set([...set.map((one) => one.name), ...filled])];
     const plans = names.map((one) => planMember(proposer.view, names, one, node));
-    for (const one of set) {
+    for (const one of set)
       refuseDamagedNewest(proposer.view, { name: one.name, ref }, one.snapshot, one.snapshots);
-      // A host path may be on another disk than the volumes.
-      if (!isHostPath(one.name) && !isCopy)
-        await this.#checkSpace(node, one.name, one.snapshot, context.signal);
-    }
     if (isCopy && !request.DryRun) await restoreCopies(this.#parts, context, node, set);
     const id = request.DryRun || isCopy ? '' : newSetId();
     if (id !== '') {
@@ -169,58 +156,6 @@ export class RestoreStarter {
     const nextKey = replays.size === 0 ? `${node.id}/${Alone}/${name}/undefined` : key;
     if (DryRun) this.#chosen = { key: nextKey, atMs, choice: { set, replays } };
     return { set, replays };
-  }
-
-  /** A snapshot that is too large may have sparse files, which only a search on the node finds. */
-  async #checkSpace(
-    node: NodeRow,
-    name: string,
-    snapshot: BackupSnapshot,
-    signal: AbortSignal,
-  ): Promise<void> {
-    await this.#checkSize(node, name, snapshot, signal).catch(async (error: unknown) => {
-      if (!isShoalError(error)) throw error;
-      const all = await this.#parts.list(node, name, signal, snapshot.id);
-      await this.#checkSize(
-        node,
-        name,
-        all.find(({ id }) => id === snapshot.id) ?? snapshot,
-        signal,
-      );
-    });
-  }
-
-  /** Refuses before the user is asked. The node checks again before it writes, so no response is no error. */
-  async #checkSize(
-    node: NodeRow,
-    name: string,
-    { id, sizeBytes }: BackupSnapshot,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const row = backedUpRow(this.#parts.proposer.view, name);
-    const pair = row && restoredPair(row, node.id) && pairReportOf(node, row);
-    // The reported use may predate a prune, so only the node judges the free part.
-    if (pair?.isServing === true) {
-      const freeBytes = pair.sizeBytes * (1 - pair.usedPercent / 100);
-      if (sizeBytes > pair.sizeBytes) requirePairSpace(name, { ...pair, freeBytes }, sizeBytes);
-      return;
-    }
-    let freeBytes;
-    try {
-      const client = nodeVolumesClient(this.#parts.channelTo(node.id));
-      const request = newInspectVolumesRequest({ names: [name], wantedBytes: sizeBytes });
-      ({ freeBytes } = await client.inspectVolumes(request, {
-        signal,
-        deadlineMs: deadlines.volumeInspectMs,
-      }));
-    } catch (error) {
-      if (signal.aborted || !isShoalError(error)) throw error;
-      return;
-    }
-    if (sizeBytes > freeBytes)
-      throw refused(
-        `snapshot ${id.slice(0, 8)} of ${name} needs ${humanBytes(sizeBytes)} beside the volume's current content, and node ${nodeName(node)} has ${humanBytes(freeBytes)} free: free some disk space, for example with "shoal volume prune"`,
-      );
   }
 }
 

@@ -5,16 +5,22 @@ import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 import { isLocalDevice } from '../../../common/pure/volumes/volume-options.ts';
 import { errorOf } from '../../../common/run/failures.ts';
-import { newRestoreVolumeJob, type RestoreVolumeJob } from '../../../proto/gen/backups.ts';
-import type { ControlParts } from '../../controlapi/control-parts.ts';
+import {
+  newRestoreVolumeJob,
+  type BackupSnapshot,
+  type RestoreVolumeJob,
+} from '../../../proto/gen/backups.ts';
+import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
 import { findNode } from '../../controlapi/nodes/node.ts';
 import type { Write } from '../../leader/leader-writer.ts';
 import { submitChange } from '../../proposer/submit.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { nodeName, nodesNamed } from '../../specs/nodes/names.ts';
 import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copyOn, homeNode } from '../../volumes/rules/copies.ts';
+import { lossOps } from '../../volumes/rules/losses.ts';
 import { possibleUsers } from '../../volumes/rules/users.ts';
 import { jobNodeOf, jobPartsOf, NodeJobs } from '../repository/node-jobs.ts';
 import { backedUpRow, deviceOn } from '../rules/node-copies.ts';
@@ -47,7 +53,7 @@ export async function restoreCopies(
   parts: ControlParts,
   context: RequestContext,
   node: NodeRow,
-  set: readonly { readonly name: string; readonly snapshot: { readonly id: string } }[],
+  set: readonly { readonly name: string; readonly snapshot: BackupSnapshot }[],
 ): Promise<void> {
   const operationId = parts.newSetId();
   const jobs = set.map(({ name, snapshot }) => {
@@ -55,7 +61,7 @@ export async function restoreCopies(
     return { ...fields, name, operationId, snapshot: snapshot.id };
   });
   const step = (
-    verb: 'stage' | 'swap' | 'discard',
+    verb: 'stage' | 'checkSwap' | 'swap' | 'discard',
     job: RestoreVolumeJob,
     signal = context.signal,
   ): Promise<unknown> =>
@@ -77,12 +83,23 @@ export async function restoreCopies(
   const plain = jobs.filter(({ isDevice }) => !isDevice);
   try {
     for (const job of plain) await step('stage', job);
+    for (const job of jobs) await step('checkSwap', job);
     await Promise.all(jobs.map(finish));
   } catch (error) {
     // If this fails too, the node removes the files after a while.
     for (const job of plain) if (!context.signal.aborted) await errorOf(step('discard', job));
     throw error;
   }
+  const atMs = nowMsOf(parts);
+  await submitChange(parts, context, (view) => ({
+    reason: reasonWith('volume restore', set.map(({ name }) => name).join(', ')),
+    reads: [],
+    claims: [],
+    ops: set.flatMap(({ name, snapshot }) =>
+      lossOps(view, { name, source: 'a backup', dataMs: snapshot.timeMs }, atMs),
+    ),
+    result: undefined,
+  }));
 }
 
 /** A node that lacks the volume creates it as a task would. */

@@ -33,7 +33,7 @@ import { snapshotsBefore, snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { previewLabel } from '../../../common/pure/stacks/previews.ts';
-import { errorOf, orUndefined } from '../../../common/run/failures.ts';
+import { errorOf, orUndefined, unlessCode } from '../../../common/run/failures.ts';
 import { repeatable } from '../../leader/node-step.ts';
 
 const discardMs = 30_000;
@@ -70,7 +70,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
     }));
     const companions = targets.map(({ job }) => job).filter(isCompanion);
     const step = async (
-      verb: 'stage' | 'swap',
+      verb: 'stage' | 'checkSwap' | 'swap',
       { jobs, job }: Target,
       isCommitted = false,
     ): Promise<void> => {
@@ -94,6 +94,9 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
         for (const { jobs, job } of targets.filter((one) => !isCompanion(one.job)))
           await step('stage', { jobs, job: withReplay(view, withLoading(view, job, companions)) });
       if (targets.some(({ job }) => !job.recover)) await run.stopTasks();
+      // A node of 0.7.0 does not know the check.
+      if (targets.length > 1)
+        for (const one of targets) await unlessCode('notImplemented', step('checkSwap', one, true));
       // Not cut short for the tasks' sake, because only the answer tells whether the swap has happened. Several volumes must not stay half swapped.
       for (const one of targets) await step('swap', one, targets.length > 1);
     } catch (error) {

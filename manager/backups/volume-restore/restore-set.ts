@@ -2,10 +2,12 @@
 import { isShoalError, refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { slotsUsing, volumeGroup, volumeRow } from '../../volumes/rules/users.ts';
-import { snapshotOfSet, wholeSnapshots } from '../rules/snapshot-sets.ts';
+import { listWhole } from '../repository/node-jobs.ts';
+import { snapshotOfSet } from '../rules/snapshot-sets.ts';
 import { snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { planRestore, type RestorePlan } from './restore-plan.ts';
 import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
@@ -37,24 +39,23 @@ export async function chooseSet(view: StoreView, query: SetQuery): Promise<Resto
   const { name, list, find } = query;
   const snapshots = await list(name);
   const listings = new Map<string, readonly BackupSnapshot[]>();
-  const partnersOf = async ({ partners }: BackupSnapshot): Promise<readonly string[]> => {
-    const others = partners.filter((other) => !query.isAlone && staysTied(view, query, other));
-    for (const other of others) if (!listings.has(other)) listings.set(other, await list(other));
-    return others;
+  const listTied = async (other: string): Promise<readonly BackupSnapshot[] | undefined> => {
+    if (query.isAlone || !staysTied(view, query, other)) return undefined;
+    if (!listings.has(other)) listings.set(other, await list(other));
+    return listings.get(other);
   };
-  await partnersOf(find(snapshots));
-  const snapshot = find(
-    query.isLatest ? wholeSnapshots(snapshots, (other) => listings.get(other)) : snapshots,
-  );
-  const others = (await partnersOf(snapshot)).map((other) => {
-    const all = listings.get(other) ?? [];
+  const whole = await listWhole(snapshots, find(snapshots), listTied);
+  const snapshot = find(query.isLatest ? whole : snapshots);
+  const others = await Array.fromAsync(snapshot.partners, async (other) => {
+    const all = await listTied(other);
+    if (all === undefined) return [];
     const found = snapshotOfSet(all, snapshot);
     if (found) return { name: other, snapshot: found, snapshots: all };
     throw refused(
       `snapshot ${snapshotText(snapshot)} of ${name} needs ${other} from the same moment, which the backups lack: choose another from "shoal volume snapshots ${shellQuote(name)}", or add --alone`,
     );
   });
-  return [{ name, snapshot, snapshots }, ...others];
+  return [{ name, snapshot, snapshots }, ...others.flat()];
 }
 
 /** Like `planRestore`, for one of the volumes that are restored together. */
@@ -64,6 +65,11 @@ export function planMember(
   name: string,
   node: NodeRow,
 ): RestorePlan {
+  // A leader of 0.7.0 would give every volume the first one's snapshot.
+  if (names.length > 1 && !hasFeature(view, 'backupSets'))
+    throw refused(
+      `${names.join(', ')} go back together, which needs a newer Shoal on every manager: run "shoal cluster upgrade", or add --alone`,
+    );
   try {
     const plan = isCopyName(name) ? planCopyRestore : planRestore;
     return plan(view, { name, to: node.id, ownNodeId: '', together: names });

@@ -7,11 +7,7 @@ import type {
 import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { isLocalId } from '../../../common/pure/backups/kept-id.ts';
-import {
-  newSnapshotPathJob,
-  type BackupSnapshot,
-  type SnapshotPathJob,
-} from '../../../proto/gen/backups.ts';
+import { newSnapshotPathJob, type SnapshotPathJob } from '../../../proto/gen/backups.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
 import { newBackupRepository, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
 import type {
@@ -31,7 +27,6 @@ import { backupRepository, retentionInForce, storedBackups } from '../rules/back
 import { backupMethod, isExtraDump } from '../rules/backup-method.ts';
 import { backupSetOf, joinsUnasked, withinLimit } from '../rules/backup-sets.ts';
 import { logRanges } from '../rewind/log-jobs.ts';
-import { wholeSnapshots } from '../rules/snapshot-sets.ts';
 import { whyReadOnly } from '../rules/location-owner.ts';
 import { cleanPath, describeVolume } from '../../volumes/rules/policy.ts';
 import { formatRetention } from '../rules/retention.ts';
@@ -64,7 +59,7 @@ import { ownsVolume } from '../../stacks/plan/rules/owners.ts';
 import { isSnapshotOf } from '../../store/tables/volumes.ts';
 import { missingBackupNote } from '../rules/lost-backup.ts';
 import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
-import { jobPartsOf, listSnapshots } from '../repository/node-jobs.ts';
+import { jobPartsOf, listSnapshots, listWhole } from '../repository/node-jobs.ts';
 import { copyNamesOf, oneTarget, backedUpRow } from '../rules/node-copies.ts';
 
 const passwordBytes = 24;
@@ -87,8 +82,7 @@ export class BackupControl implements VolumeBackupApi {
     this.#restores = new RestoreStarter({
       ...parts,
       ownNodeId: () => this.#ownNodeId,
-      list: (node, name, signal, measuredId) =>
-        listSnapshots(parts, { node, name, measuredId }, signal),
+      list: (node, name, signal) => listSnapshots(parts, { node, name }, signal),
     });
   }
 
@@ -233,12 +227,11 @@ export class BackupControl implements VolumeBackupApi {
       (one) => scope === undefined || (row !== undefined && isSnapshotOf(row, one)),
     );
     const newest = all.findLast((one) => !isExtraDump(one));
-    const ofPartners = new Map<string, readonly BackupSnapshot[] | undefined>();
-    for (const other of newest?.partners ?? []) {
-      const listing = listSnapshots(this.#parts, { node, name: other }, signal);
-      ofPartners.set(other, await orUndefined(listing, signal));
-    }
-    const whole = new Set(wholeSnapshots(all, (other) => ofPartners.get(other)));
+    const whole = new Set(
+      await listWhole(all, newest, (other) =>
+        orUndefined(listSnapshots(this.#parts, { node, name: other }, signal), signal),
+      ),
+    );
     return all.map((one) => ({
       ...snapshotView(one),
       Incomplete: !whole.has(one) || undefined,

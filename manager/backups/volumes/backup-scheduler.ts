@@ -2,6 +2,7 @@ import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { afterCancel, watchCancel } from '../rules/cancelled-backup.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
+import { unlessCode } from '../../../common/run/failures.ts';
 import type { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table, VolumeOperationKind, type BackupState } from '../../../proto/gen/objects.ts';
@@ -178,8 +179,10 @@ export class BackupScheduler {
         this.#start(group, [undefined], take);
         continue;
       }
-      const due = waiting.flatMap((one) => (one.atMs > this.#writer.nowMs ? [] : one.target.name));
-      this.#startSet(group, this.#setOf(target.volume, new Set(due)));
+      const due = new Set(
+        waiting.flatMap((one) => (one.atMs > this.#writer.nowMs ? [] : one.target.name)),
+      );
+      this.#startSet(group, this.#setOf(target.volume, due), due);
     }
     return Infinity;
   }
@@ -205,15 +208,18 @@ export class BackupScheduler {
     return withinLimit([own, ...others.filter((other) => other.every(isFree) && joins(other))]);
   }
 
-  #startSet(jobs: TaskGroup, groups: readonly Group[]): void {
+  #startSet(jobs: TaskGroup, groups: readonly Group[], due: ReadonlySet<string>): void {
     if (groups.length === 0) return;
     const meeting = new SetMeeting(this.#parts.newSetId(), this.#parts.clock);
-    const seats = new Map<Group, Seat>(groups.map((members) => [members, meeting.seat()]));
+    const isDue = (members: Group): boolean => members.some(({ volume }) => due.has(volume.id));
+    const seats = new Map<Group, Seat>(groups.map((one) => [one, meeting.seat(isDue(one))]));
     for (const [members, seat] of seats)
       this.#start(jobs, members, async (signal) => {
         using _ = seat;
         const volumes = members.map(({ volume }) => volume);
-        return await this.#volumes.take(volumes, seat, signal);
+        const taking = this.#volumes.take(volumes, seat, signal);
+        // A group that has only joined, and gives up, has not failed.
+        return (await (seat.isDue ? taking : unlessCode('cancelled', taking))) ?? new Map();
       });
   }
 

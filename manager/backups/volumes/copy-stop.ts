@@ -1,13 +1,16 @@
 import { refused } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
 import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { deadlines } from '../../deadlines.ts';
 import type { Write } from '../../leader/leader-writer.ts';
 import { onVolumes, rulingOn, titlesOf } from '../../operations/ruling.ts';
 import { putDesired, readDesired } from '../../orchestrator/slot/drafts.ts';
 import { codedReason } from '../../reports/timeline/reasons.ts';
+import { nodeName } from '../../specs/nodes/names.ts';
 import { isLive } from '../../store/task-state.ts';
 import { tasksMounting } from '../../volumes/rules/users.ts';
 import type { NodeJobParts } from '../repository/node-jobs.ts';
@@ -35,6 +38,10 @@ export async function withTasksStopped<Result>(
 ): Promise<Result> {
   const { awaited } = rulingOn(proposer.view, onVolumes(proposer.view, kind, [volumeOfCopy(name)]));
   if (awaited.length > 0) throw refused(`it would interrupt ${titlesOf(awaited)}: try again later`);
+  const node = proposer.view.node(asId<'node'>(nodeId));
+  const isUsed = tasksMounting(proposer.view, name, nodeId).some(isLive);
+  if (node?.spec.availability === NodeAvailability.pause && isUsed)
+    throw refused(`node ${nodeName(node)} is paused, so a task that stops could not start again`);
   await using group = new TaskGroup(signal);
   group.spawn('stop tasks', async (inner) => {
     for (;;) {

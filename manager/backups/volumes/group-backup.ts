@@ -88,14 +88,18 @@ async function storeFiles(
   signal: AbortSignal,
 ): Promise<Results> {
   const { volumes, passes, seat } = backup;
+  const stop = (): Promise<Results> => {
+    if (seat.isDue) return parts.stopped.take(volumes, passes, signal);
+    throw new ShoalError('cancelled', 'its tasks stop only for their own backup');
+  };
   if (volumes.some(({ id }) => backupMethod(parts.proposer.view, id).mode === 'stop'))
-    return await parts.stopped.take(volumes, passes, signal);
+    return await stop();
   const paused = volumes.some((volume) => activeStandby(volume))
     ? await backUpPairs(parts, backup, signal)
     : await passes.pause(volumes, seat, signal);
   const stopReason = paused.values().find((result) => result.stopReason)?.stopReason;
   if (stopReason === undefined) return paused;
-  const stopped = await parts.stopped.take(volumes, passes, signal);
+  const stopped = await stop();
   return new Map(stopped.entries().map(([name, result]) => [name, { ...result, stopReason }]));
 }
 

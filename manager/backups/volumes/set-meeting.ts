@@ -20,6 +20,8 @@ interface Party {
 /** A group's place in a set. The others wait until it pauses or is disposed of, so a dump comes before the files of its stack. */
 export interface Seat extends Disposable {
   readonly setId: string;
+  /** False if the group only joins the backup of another. */
+  readonly isDue: boolean;
   /** True while another group may share this one's pause. */
   readonly hasCompany: () => boolean;
   /** Takes jobs that are at their first point through the others. @throws ShoalError `conflict` if another group has failed meanwhile */
@@ -40,9 +42,10 @@ export class SetMeeting {
   }
 
   /** Take all seats before using one. */
-  seat(): Seat {
+  seat(isDue = true): Seat {
     const seat: Seat = {
       setId: this.#setId,
+      isDue,
       hasCompany: () => this.#awaited.has(seat) && this.#awaited.size + this.#parties.size > 1,
       pause: (nodeId, streams, signal) => this.#pause(seat, { nodeId, streams }, signal),
       [Symbol.dispose]: () => {

@@ -1,5 +1,6 @@
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
-import type { BackupResult } from '../../../proto/gen/backups.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
+import type { BackupResult, BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { newBackupPause, type BackupPause } from '../../../proto/gen/objects.ts';
 import { extraDumpSeries, recordsFiles } from '../rules/backup-method.ts';
 import { retentionInForce, storedText, type Taken } from '../rules/backups.ts';
@@ -18,7 +19,7 @@ import {
   type HousekeepingOutcome,
 } from '../repository/housekeeping.ts';
 import type { CheckScheduler, NewSnapshots } from '../repository/check-scheduler.ts';
-import { NodeJobs } from '../repository/node-jobs.ts';
+import { listWhole, NodeJobs } from '../repository/node-jobs.ts';
 import { isManual } from './backup-passes.ts';
 import { backUpGroup, type Stored } from './group-backup.ts';
 import type { Seat } from './set-meeting.ts';
@@ -70,13 +71,18 @@ export class VolumeBackups {
     const keep = retention === 'all' ? undefined : retention;
     // The last good dump may be in the series of the files, from when it replaced them.
     let expiry: Partial<Housekeeping> = all.some(({ taken }) => taken.dumpError) ? {} : { keep };
+    const [first, second] = group;
+    if (expiry.keep && first && second) {
+      const incompleteIds = await orUndefined(this.#incompleteIds(first, signal), signal);
+      expiry = incompleteIds ? { keep, incompleteIds } : {};
+    }
     const results = new Map<string, Taken>();
     for (const { volume, taken, hasExtraDump } of all) {
       if (hasExtraDump)
         await this.#tidy(volume.id, { keep, series: extraDumpSeries(volume) }, signal);
       const { keptSets, ...outcome } = await this.#tidy(volume.id, expiry, signal);
       // The other volumes keep the sets that this one has kept.
-      expiry = keptSets ? { ...expiry, keptSets } : {};
+      expiry = keptSets && expiry.keep ? { keep, keptSets } : {};
       results.set(volume.id, { ...taken, ...outcome });
     }
     return results;
@@ -108,6 +114,14 @@ export class VolumeBackups {
       return (await checks.checked(volume.id, take, signal)).all;
     };
     return checked(group);
+  }
+
+  async #incompleteIds({ id, home }: VolumeRow, signal: AbortSignal): Promise<readonly string[]> {
+    const list = (name: string): Promise<readonly BackupSnapshot[]> =>
+      NodeJobs.ofVolume(this.#parts, home, name).run((client) => client.snapshots(signal), signal);
+    const all = await list(id);
+    const whole = new Set(await listWhole(all, all.at(-1), list));
+    return all.flatMap((one) => (whole.has(one) ? [] : one.id.slice(0, 8)));
   }
 
   async #tidy(

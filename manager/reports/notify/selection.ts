@@ -1,4 +1,5 @@
 // Decides what a notifier that is limited to kinds of events or to stacks is told.
+import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { hostsOf } from '../../../common/pure/routes/service-routes.ts';
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
@@ -41,7 +42,7 @@ export function selectNews(view: StoreView, spec: NotifierSpec, news: News): New
   const isUpdate = ({ Stack }: { readonly Stack: string }): boolean =>
     wants(spec, 'updates') && isSelected(view, spec, [Stack]);
   const covers = ({ Volume }: { readonly Volume: string }): boolean =>
-    isSelected(view, spec, stacksOfVolume(view, Volume));
+    isSelected(view, spec, stacksOfVolume(view, volumeOfCopy(Volume)));
   return {
     verdicts: news.verdicts.filter(
       ({ Stack, Succeeded }) =>
@@ -91,7 +92,7 @@ function ownersOf(view: StoreView, { Type, ID }: ProblemSubject): readonly strin
       return network ? [stackOf(network.spec)] : [];
     }
     case 'volume':
-      return stacksOfVolume(view, ID);
+      return stacksOfVolume(view, volumeOfCopy(ID));
     case 'domain':
       return view
         .servicesWithRoutes()

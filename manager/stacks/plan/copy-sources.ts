@@ -9,7 +9,7 @@ import { newKeptData, Table, type KeptData } from '../../../proto/gen/objects.ts
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { listSnapshots } from '../../backups/repository/node-jobs.ts';
 import { isExtraDump } from '../../backups/rules/backup-method.ts';
-import { snapshotOfSet } from '../../backups/rules/snapshot-sets.ts';
+import { snapshotOfSet, wholeSnapshots } from '../../backups/rules/snapshot-sets.ts';
 import * as local from '../../backups/volumes/kept-data.ts';
 import { snapshotText } from '../../backups/volumes/shrunk-snapshot.ts';
 import type { ControlParts } from '../../controlapi/control-parts.ts';
@@ -21,9 +21,6 @@ import { surveyVolumes } from '../../volumes/api/survey.ts';
 import { checkpointScope } from '../checkpoints/rules/scope.ts';
 import { allReleases } from '../rules/stack.ts';
 import { copyOf } from '../rules/stack-copy.ts';
-
-/** The volumes that are restored together are swapped within this time. */
-const togetherMs = 60_000;
 
 /** What a volume is copied from. Without an id, that is its current data. */
 export interface CopySource extends KeptData {
@@ -92,7 +89,7 @@ async function replacedSources(
     .map((one) => ({ ...one, text: `replaced content ${one.replacedId}` }))
     .toSorted((left, right) => compareText(left.replacedId, right.replacedId));
   if (!all.some(({ replacedId }) => replacedId === at)) return [];
-  const sinceMs = (replacedAtMs(at) ?? 0) - (rollback ? 0 : togetherMs);
+  const sinceMs = replacedAtMs(at) ?? 0;
   return names.map((name) => {
     const own = all.filter((one) => one.name === name);
     const exact = own.find(({ replacedId }) => replacedId === at);
@@ -118,19 +115,38 @@ async function snapshotSources(
       return { name, nodeId: node.id, snapshots: all.filter((one) => !isExtraDump(one)) };
     }),
   );
+  const byName = new Map(lists.map(({ name, snapshots }) => [name, snapshots]));
+  const whole = (all: readonly BackupSnapshot[]): readonly BackupSnapshot[] =>
+    wholeSnapshots(all, (other) => byName.get(other));
   const named = lists.flatMap(({ snapshots }) =>
-    at === 'latest' ? snapshots.slice(-1) : snapshots.filter((one) => hasIdPrefix(one, at)),
+    at === 'latest' ? whole(snapshots).slice(-1) : snapshots.filter((one) => hasIdPrefix(one, at)),
   );
   if (at !== 'latest' && named.length > 1)
     throw invalid(`several snapshots start with ${at}: give more digits`);
   const chosen = named.toSorted((left, right) => left.timeMs - right.timeMs).at(-1);
   if (chosen === undefined) return [];
+  const picked = new Map<string, BackupSnapshot>();
+  const pick = (name: string, own: BackupSnapshot | undefined): void => {
+    if (own === undefined || picked.has(name)) return;
+    picked.set(name, own);
+    for (const other of own.partners.filter((one) => byName.has(one))) {
+      const partner = snapshotOfSet(byName.get(other) ?? [], own);
+      if (partner === undefined)
+        throw refused(
+          `snapshot ${snapshotText(own)} of ${name} needs ${other} from the same moment, which the backups lack: choose another from "shoal volume snapshots ${name}"`,
+        );
+      pick(other, partner);
+    }
+  };
   const isEarlier = ({ timeMs }: BackupSnapshot): boolean => timeMs <= chosen.timeMs;
+  for (const [name, all] of byName) if (all.includes(chosen)) pick(name, chosen);
+  for (const [name, all] of byName)
+    pick(name, snapshotOfSet(whole(all), chosen) ?? whole(all).findLast(isEarlier));
   return lists.flatMap(({ snapshots, ...place }) => {
-    const together = snapshots.includes(chosen) ? chosen : snapshotOfSet(snapshots, chosen);
-    const own = together ?? snapshots.findLast(isEarlier);
+    const own = picked.get(place.name);
     if (own === undefined) return [];
-    const text = `${together ? '' : 'its earlier '}snapshot ${snapshotText(own)}`;
+    const isTogether = own === chosen || own === snapshotOfSet(snapshots, chosen);
+    const text = `${isTogether ? '' : 'its earlier '}snapshot ${snapshotText(own)}`;
     return { ...newKeptData({ ...place, snapshot: own.id }), text, isDump: own.fileName !== '' };
   });
 }

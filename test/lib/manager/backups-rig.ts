@@ -39,13 +39,13 @@ function stepOf({ kind, value }) {
   return kind === 'backUp' ? passNames[value.pass] : kind;
 }
 
-const backgroundSteps = new Set(['prune', 'inspect', 'readData']);
+const backgroundSteps = new Set(['prune', 'inspect', 'readData', 'checkSwap']);
 
 /** A leader with its deciders and its control API on n1, and nodes whose restic jobs are scripted. It starts at midnight UTC. */
 export class BackupsRig extends HomesRig {
   readonly clock = new VirtualClock({ wallStartMs: this.fixture.wallMs });
   readonly proposer = new StoreProposer(this.fixture);
-  /** Each job as `KIND@NODE`, or for a backup as `PASS@NODE`. Prunes and the checks of repositories are left out. */
+  /** Each job as `KIND@NODE`, or for a backup as `PASS@NODE`. Prunes and checks are left out. */
   steps = [];
   /** The jobs in full, with the tasks of `db` that ran when each began. */
   jobs = [];
@@ -55,8 +55,8 @@ export class BackupsRig extends HomesRig {
   pause = {};
   /** What the nodes add to the result of a backup. */
   reported = {};
-  /** What the nodes change in a snapshot that they measure. */
-  measured = {};
+  /** Why a pause cannot save a volume, by its name. */
+  stopReasons = {};
   isAppendOnly = false;
   /** By location. */
   readonly repositories = new Map();
@@ -183,9 +183,10 @@ export class BackupsRig extends HomesRig {
     const running = this.serviceNamed('db') && this.running('db');
     if (!backgroundSteps.has(step)) this.steps.push(`${step}@${nodeId}`);
     if (step !== 'prune') this.jobs.push({ step, nodeId, repository, running, ...job.value });
+    const stopReason = step === 'pause' && this.stopReasons[job.value.name];
     let isRead = false;
     // A job that shares its pause waits for an answer at each of three points.
-    let points = job.value.sharesPause && !this.reported.stopReason ? 3 : 0;
+    let points = job.value.sharesPause && !this.reported.stopReason && !stopReason ? 3 : 0;
     let answer;
     const read = async () => {
       await answer?.promise;
@@ -197,6 +198,7 @@ export class BackupsRig extends HomesRig {
       if (isRead) return undefined;
       isRead = true;
       await this.hooks[step]?.(signal);
+      if (stopReason) return encodeBackupResult(newBackupResult({ stopReason }));
       if (step === 'dump') return new TextEncoder().encode(`dump of ${job.value.snapshot[0]}`);
       return encodeBackupResult(newBackupResult(this.#result(nodeId, repository, job)));
     };
@@ -216,8 +218,6 @@ export class BackupsRig extends HomesRig {
     if (kind === 'check' || kind === 'backUp') this.repositories.set(location, stored);
     if (kind === 'readData') return { suspectFiles: stored.corruptFiles ?? [] };
     if (kind === 'inspect') return { inspection: fakeInspection(stored, value) };
-    if (value.measuredId)
-      return { snapshots: stored.snapshots.map((one) => ({ ...one, ...this.measured })) };
     if (kind !== 'backUp' && kind !== 'storeFile') return { snapshots: stored.snapshots };
     if (value.pass === BackupPass.passFlush) return { ...this.reported, repositoryId: 'repo' };
     if (value.pass === BackupPass.passWarm) return { warmSnapshotId: 'warm' };

@@ -90,6 +90,13 @@ export class HostPathFiles implements PathFiles {
     });
   }
 
+  check({ name, operationId }: PathTarget, signal: AbortSignal): Promise<void> {
+    return this.#with(name, signal, async (layout) => {
+      if (layout.operationId !== operationId || layout.step === 'staged')
+        await requireNoFiles(layout);
+    });
+  }
+
   place({ name, operationId }: PathTarget, signal: AbortSignal): Promise<void> {
     return this.#with(name, signal, async (layout) => {
       await using work = await openDirectory(layout.work);

@@ -13,9 +13,9 @@ afterAll(() => rmSync(root, { recursive: true }));
 /** Runs a command as in an image that has only these shells. */
 function imageWith(shells) {
   const PATH = mkdtempSync(join(root, 'bin-'));
-  const programs = { cat: 'cat', head: 'head', yes: 'yes', ...shells };
+  const programs = { cat: 'cat', head: 'head', yes: 'yes', timeout: 'timeout', ...shells };
   for (const [name, program] of Object.entries(programs))
-    symlinkSync(`/bin/${program}`, join(PATH, name));
+    symlinkSync(join('/bin', program), join(PATH, name));
   return (command) =>
     spawnSync(join(PATH, 'sh'), ['-c', strictCommand(command)], {
       env: { PATH },
@@ -33,9 +33,22 @@ describe.each([{ sh: 'dash', bash: 'bash' }, { sh: 'busybox' }, { sh: 'bash' }])
       '(exit 3) | cat; echo more',
       '(exit 3); echo more',
       "sh -c '(exit 3) | cat'",
+      "/bin/sh -c '(exit 3) | cat'",
+      'exec sh -c "(exit 3) | cat"',
+      `timeout 9 sh -ec '(exit '"3"') | cat'`,
+      String.raw`sh -c "/bin/bash -o posix -c \"(exit 3) | cat\""`,
+      `su() { shift 2; /bin/bash "$@"; }; su - app -c '(exit 3) | cat'`,
       'yes | head -1',
     ])('"%s" fails', (command) => {
       expect(run(command).status).toBeGreaterThan(0);
+    });
+
+    test.each([
+      [`/bin/bash -c 'echo "a b" | cat'`, 'a b'],
+      [`/bin/dash -c 'echo a' | cat`, 'a'],
+      [`echo psql -c 'a | b' | cat`, 'psql -c a | b'],
+    ])('"%s" succeeds', (command, text) => {
+      expect(run(command)).toMatchObject({ status: 0, stdout: `${text}\n` });
     });
 
     test('a command keeps its text, and may allow a failure', () => {

@@ -122,7 +122,7 @@ test('one job loads a dump into all volumes that it replaces, and an undo swaps 
     'swap@n2',
     'swap@n2',
   ]);
-  const { load, keepAs, running } = rig.jobs.at(-3);
+  const { load, keepAs, running } = rig.jobs.findLast(({ step }) => step === 'stage');
   expect(running).toEqual(['1@n2']);
   expect(Object.fromEntries(load.paths)).toEqual({ '/data': 'data', '/uploads': 'uploads' });
   expect(load).toMatchObject({ skipsInitScripts: true, companions: [{ name: 'uploads', keepAs }] });

@@ -4,9 +4,10 @@ import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
-import { newVolumeInventory } from '../../../../proto/gen/objects.ts';
+import { newVolumeInventory, Table } from '../../../../proto/gen/objects.ts';
 import {
   newRestartPolicy,
+  NodeAvailability,
   RestartCondition,
   MountType,
   newContainerSpec,
@@ -124,6 +125,7 @@ test('restores a copy on its node', async () => {
   ]);
   expect(rig.jobs.at(-1)).toMatchObject({ step: 'swap', nodeId: 'n3', name: 'data', ofCopy: true });
   expect(rig.volume()).toBeUndefined();
+  expect(rig.view.rows(Table.incidents)).toMatchObject([{ record: { name: 'data@n3' } }]);
 });
 
 test("a failure is a problem until the node is removed, and another node can get that node's data", async () => {
@@ -162,4 +164,27 @@ test("backs up a local device unless it is the system's, and restores it where t
     isDevice: true,
     options: mounts[0].volumeDriverOptions,
   });
+});
+
+test("a service's copies take turns", async () => {
+  const rig = await withCopies();
+  rig.takeSteps();
+  rig.hooks.pause = (signal) => rig.clock.sleep(5000, signal);
+  await rig.backups.request(admin, 'data');
+  await rig.pass(20_000);
+  expect(rig.takeSteps()).toEqual(['pause@n2', 'forget@n2', 'pause@n3', 'forget@n3']);
+});
+
+test("a restore that the node's check refuses stops no task and swaps nothing", async () => {
+  const rig = await withCopies();
+  rig.hooks.checkSwap = () => Promise.reject(new ShoalError('failedPrecondition', 'it has files'));
+  const restore = () => expect(rig.restore({ Name: 'data@n3' })).rejects.toThrow('has files');
+  expect(await replacedDuring(rig, 'swap', restore)).toEqual([]);
+  expect(rig.steps.slice(-2)).toEqual(['stage@n3', 'discard@n3']);
+});
+
+test('no task stops on a paused node', async () => {
+  const rig = await withCopies({ mode: 'stop' });
+  rig.nodeSpec('n2', { availability: NodeAvailability.pause });
+  expect((await rig.backUp('data@n2')).Error).toContain('node n2 is paused');
 });

@@ -13,15 +13,17 @@ import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { ignore, Rig } from '../../../lib/manager/data-rollback-rig.ts';
 
 test.for([
-  ['', ['stage', 'stage', 'stop', 'swap', 'swap']],
-  ['shop_uploads', ['stage', 'stage', 'discard', 'discard']],
-])('a restore swaps no volume before all are staged (full disk: %j)', async ([full, wanted]) => {
+  ['', ['stage', 'stage', 'stop', 'checkSwap', 'checkSwap', 'swap', 'swap']],
+  ['checkSwap', ['stage', 'stage', 'stop', 'checkSwap', 'checkSwap', 'discard', 'discard']],
+  ['stage', ['stage', 'stage', 'discard', 'discard']],
+])('a restore swaps no volume before all can be (refused step: %j)', async ([refused, wanted]) => {
   const { proposer, view } = await Rig.after();
   const steps = [];
   const openStream = async ({ request }) => {
     const { kind, value } = decodeBackupJob(request).job;
     steps.push(kind);
-    if (kind === 'stage' && value.name === full) throw new ShoalError('diskFull', 'no room');
+    if (kind === refused && value.name === 'shop_uploads')
+      throw new ShoalError('diskFull', 'no room');
     return { read: async () => undefined, end: ignore, close: ignore, [Symbol.dispose]: ignore };
   };
   const parts = {

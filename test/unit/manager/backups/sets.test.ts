@@ -6,8 +6,8 @@ import { admin, BackupsRig } from '../../../lib/manager/backups-rig.ts';
 const labels = { 'com.docker.stack.namespace': 'shop' };
 
 /** The stack's `db` writes to `data` and `wal`, and `web` to `uploads`. */
-async function shop(ofDb = {}, ofWeb = {}) {
-  const rig = new BackupsRig();
+async function shop(ofDb = {}, ofWeb = {}, level?) {
+  const rig = new BackupsRig(level);
   await rig.setRepository({ Schedule: '@daily', Keep: '2' });
   await rig.deploy(ofDb, { mounts: ['data', 'wal'], labels });
   await rig.deploy(ofWeb, { name: 'web', mounts: ['uploads'], labels });
@@ -85,4 +85,31 @@ test('the second volume keeps the sets that the retention of the first has kept'
   await rig.backUp();
   const [first, second] = rig.jobs.filter(({ step }) => step === 'forget');
   expect([first.keptSets, second.keptSets]).toEqual([[], [snapshotsOf(rig, 'data')[0].set]]);
+});
+
+test('the retention learns which snapshots lack their partner', async () => {
+  const rig = await shop({}, { schedule: 'none' });
+  await rig.backUp();
+  snapshotsOf(rig, 'wal').pop();
+  await rig.backUp();
+  const job = rig.jobs.findLast(({ step, name }) => step === 'forget' && name === 'data');
+  expect(job.incompleteIds).toEqual(['1aaaaaaa']);
+});
+
+test('with a manager of the last release, volumes are restored only one by one', async () => {
+  const rig = await shop({}, {}, 7);
+  await rig.backUp();
+  await expect(rig.restore()).rejects.toThrow('"shoal cluster upgrade", or add --alone');
+  expect(await rig.restore({ Alone: true })).toMatchObject({ With: [] });
+});
+
+test("a service that turns out to need a stop leaves another's backup, and has not failed", async () => {
+  const rig = await shop();
+  rig.stopReasons = { uploads: 'it is mute' };
+  expect(await rig.backUp()).toMatchObject({ Failed: false, Served: 1 });
+  expect(rig.jobs.filter(({ name }) => name === 'uploads')).toMatchObject([{ step: 'pause' }]);
+  expect(rig.volume('uploads').backups.failures).toBe(0);
+  await rig.backUp('uploads');
+  expect(rig.steps.join()).toContain('stopped@');
+  expect((await rig.backups.request(admin, 'data')).With).toEqual(['wal']);
 });

@@ -141,19 +141,6 @@ describe('a restore', () => {
     expect(Consequences.join().includes('far smaller than the one before, 1aaaaaaa')).toBe(warns);
   });
 
-  test('that does not fit is refused before it begins', async () => {
-    const { rig } = await setUp({ sizes: [1001] });
-    await expect(rig.restore()).rejects.toThrow('node n2 has 1000B free');
-    expect(rig.volume().operation).toBeUndefined();
-  });
-
-  test('that fits without the holes of its files begins', async () => {
-    const { rig } = await setUp({ sizes: [1001] });
-    rig.measured = { sizeBytes: 1000 };
-    await rig.restore();
-    expect(rig.steps).toContain('swap@n2');
-  });
-
   test('does not list again after its dry run', async () => {
     const { rig } = await setUp();
     await rig.restore({ Snapshot: (await rig.restore({ DryRun: true })).Snapshot.ID });

@@ -129,11 +129,16 @@ it('copies what a restore has replaced, beside the current data of the other vol
   expect(rig.jobs).toEqual(['shop_db 20270109-120000', `shop_up ${rig.latest('old').id}`]);
 });
 
-it('keeps the volumes of one restore together, although their ids differ', async () => {
+it("never parts a service's snapshots", async () => {
   const rig = await production();
-  rig.keepsReplaced({ shop_db: ['20270109-120000'], shop_up: ['20270109-120001'] });
-  await rig.deploy({ app }, at('20270109-120001'));
-  expect(rig.jobs).toEqual(['shop_db 20270109-120000', 'shop_up 20270109-120001']);
+  const db = (id, timeMs, set) => ({ id, timeMs, set, partners: ['shop_up'] });
+  rig.hasSnapshots({
+    db: [db('d1', 10, 's'), db('d2', 20, 't')],
+    up: [{ id: 'a1', timeMs: 11, set: 's', partners: ['shop_db'] }],
+  });
+  await expect(rig.plan({ app }, at('d2'))).rejects.toThrow('needs shop_up from the same moment');
+  await rig.deploy({ app }, at('latest'));
+  expect(rig.jobs).toEqual(['shop_db d1', 'shop_up a1']);
 });
 
 it("takes a snapshot's set, or else the newest from before, and refuses a dump", async () => {

@@ -50,10 +50,12 @@ function serve(repository, kind, value) {
 }
 
 test.each([
-  ['', ['a', 'b']],
-  ['a', ['b']],
-  ['former-a', ['b']],
-])('with the verified snapshot "%s", keep=1 removes %j', async (verifiedId, expected) => {
+  [{}, ['a', 'b']],
+  [{ verifiedId: 'a' }, ['b']],
+  [{ verifiedId: 'former-a' }, ['b']],
+  [{ keep: newKeepPolicy({ last: 2 }), incompleteIds: ['b'] }, []],
+  [{ incompleteIds: ['b'] }, ['a', 'b']],
+])('with %j, keep=1 removes %j', async (fields, expected) => {
   const removed = [];
   const tags = ['shoal', 'tagged-late'];
   const repository = {
@@ -69,7 +71,7 @@ test.each([
     prune: async () => undefined,
   };
   const keep = newKeepPolicy({ last: 1 });
-  await serve(repository, 'housekeeping', newHousekeepingJob({ keep, verifiedId }));
+  await serve(repository, 'housekeeping', newHousekeepingJob({ keep, ...fields }));
   expect(removed).toEqual(expected);
 });
 

@@ -14,7 +14,7 @@ test('a repeated undo passes over a swapped volume, but not over a pruned one', 
   const copies = {
     host: { find: async () => volume },
     hold: (_name, _options, _signal, work) => work({ signal }),
-    foreignUser: async () => undefined,
+    refuseForeignUser: async () => undefined,
   };
   const files = { staged: async () => undefined, settle: async () => undefined };
   const restore = new VolumeRestore({ copies, files });
@@ -23,4 +23,32 @@ test('a repeated undo passes over a swapped volume, but not over a pruned one', 
   volume.replaced = [];
   await expect(restore.stageLocal(job, signal)).rejects.toThrow('no longer on the node');
   await expect(restore.swap(job, signal)).rejects.toThrow('no longer on the node');
+});
+
+test('a staged tree waits for as long as the next volume takes', async () => {
+  const { signal } = new AbortController();
+  const next = Promise.withResolvers();
+  let nowMs = 0;
+  let discards = 0;
+  const copies = {
+    host: { list: async () => [{ name: 'data' }], find: async () => undefined },
+    hold: (name, _options, _signal, work) => (name === 'wal' ? next.promise : work({ signal })),
+  };
+  const files = {
+    staged: async () => ({ operationId: 'op', isSwapped: false }),
+    hasLeftovers: async () => false,
+    discard: async () => (discards += 1),
+  };
+  const restore = new VolumeRestore({ copies, files, clock: { nowMs: () => nowMs } });
+  const sweep = async (minutes) => {
+    nowMs = minutes * 60_000;
+    await restore.removeLeftovers(signal);
+    return discards;
+  };
+  await sweep(0);
+  const staging = restore.stageLocal(newRestoreVolumeJob({ name: 'wal' }), signal);
+  expect([await sweep(5), await sweep(60)]).toEqual([0, 0]);
+  next.resolve();
+  await staging;
+  expect([await sweep(65), await sweep(95)]).toEqual([0, 1]);
 });
