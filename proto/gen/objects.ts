@@ -5360,7 +5360,6 @@ export function readLogState(reader: Reader): LogState {
 export interface LogReplay {
   /** 0 for the end of the log. */
   readonly atMs: number;
-  /** The log is known to reach this position. */
   readonly position: number;
   /** The time of the last commit that is kept, or 0 if there is none since the snapshot. */
   readonly commitMs: number;
@@ -5369,6 +5368,8 @@ export interface LogReplay {
   /** As in `LogBase`. */
   readonly image: string;
   readonly isPushed: boolean;
+  /** The log of this chain is known to reach this position. */
+  readonly chain: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5382,6 +5383,7 @@ export function newLogReplay(fields: Partial<LogReplay> = {}): LogReplay {
     untilMs: fields.untilMs ?? 0,
     image: fields.image ?? '',
     isPushed: fields.isPushed ?? false,
+    chain: fields.chain ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -5405,10 +5407,11 @@ export function writeLogReplay(writer: Writer, value: LogReplay): void {
   if (value.untilMs !== 0) writer.uint64(32, value.untilMs, 'LogReplay.untilMs');
   if (value.image !== '') writer.string(42, value.image);
   if (value.isPushed) writer.bool(48, value.isPushed);
+  if (value.chain !== '') writer.string(58, value.chain);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const logReplayFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const logReplayFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readLogReplay(reader: Reader): LogReplay {
   const value: Draft<LogReplay> = {
@@ -5418,6 +5421,7 @@ export function readLogReplay(reader: Reader): LogReplay {
     untilMs: 0,
     image: '',
     isPushed: false,
+    chain: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5440,6 +5444,9 @@ export function readLogReplay(reader: Reader): LogReplay {
         break;
       case 48:
         value.isPushed = reader.bool('isPushed');
+        break;
+      case 58:
+        value.chain = reader.string('chain');
         break;
       default:
         unknown = reader.skip(tag, logReplayFields, unknown);

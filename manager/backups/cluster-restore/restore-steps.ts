@@ -219,15 +219,16 @@ function restoreVolume(
     reads: [...reads, ...names.flatMap((one) => readVolume(scope.view, one))],
     ops: [
       ...ops,
-      ...beginOperation([row], { ...operation, replay: replayToEnd(scope.view) }),
+      ...beginOperation([row], { ...operation, replay: replayToEnd(scope.view, row) }),
       ...beginOperation(companions, { ...operation, snapshot: '' }),
     ],
   };
 }
 
 /** The snapshot may be newer than the state, so the node decides whether it has a log. */
-function replayToEnd(view: StoreView): LogReplay | undefined {
-  return hasFeature(view, 'rewind') ? newLogReplay() : undefined;
+function replayToEnd(view: StoreView, { backups }: VolumeRow): LogReplay | undefined {
+  const { chain = '', position = 0 } = backups?.log ?? {};
+  return hasFeature(view, 'rewind') ? newLogReplay({ chain, position }) : undefined;
 }
 
 /** The node of the services' other volumes; or else the successor, unless only another node suits the services. */

@@ -23,7 +23,6 @@ import { withClusterLogin } from '../../agents/dispatcher/task-login.ts';
 import { deadlines } from '../../deadlines.ts';
 import { pinnedImage } from '../../images/rules/image-pin.ts';
 import { nodeName } from '../../specs/nodes/names.ts';
-import { nodeHasFeature } from '../../store/levels.ts';
 import { isReporting } from '../../store/node-status.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -32,7 +31,7 @@ import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
 import { jobNodeOf, NodeJobs, requireStorage, type NodeJobParts } from '../repository/node-jobs.ts';
 import { logRepository } from '../repository/repositories.ts';
 import { withCommonFormat } from '../rules/old-restic.ts';
-import { postgresMountOf, rewindTargets, type RewindTarget } from '../rules/rewind.ts';
+import { knowsLogs, postgresMountOf, rewindTargets, type RewindTarget } from '../rules/rewind.ts';
 
 type Image = Pick<LogBase, 'image' | 'isPushed'>;
 
@@ -133,15 +132,14 @@ export function replayJob(
   const users = slotsBoundTo(view, name).filter(
     (slot) => postgresMountOf(view, slot)?.name === name,
   );
-  const { registryAuth = '' } = users[0]?.service.current.spec.task?.container ?? {};
+  const { limits: ownLimits, container: own } = users[0]?.service.current.spec.task ?? {};
+  const { registryAuth = '', capabilityDrop = [] } = own ?? {};
   const images = [...users.slice(0, 1).map(({ service }) => imageOf(view, service)), target];
-  const services = images
-    .filter(({ image }) => image !== '')
-    .map(({ image, isPushed: pushedImage }) => {
-      const container = newContainerSpec({ image, pushedImage, registryAuth });
-      const spec = withClusterLogin(view, newTaskSpec({ container }));
-      return newOfflineService({ assignment: newAssignment({ taskId: id, spec }) });
-    });
+  const services = images.map(({ image, isPushed: pushedImage }) => {
+    const container = newContainerSpec({ image, pushedImage, registryAuth, capabilityDrop });
+    const spec = withClusterLogin(view, newTaskSpec({ container, limits: ownLimits }));
+    return newOfflineService({ assignment: newAssignment({ taskId: id, spec }) });
+  });
   return { target, services, command, log: logOf(view, name) };
 }
 
@@ -154,9 +152,8 @@ function logOf(view: StoreView, name: string): ResticRepository {
 }
 
 /** An older node would ignore a replay, and restore only the snapshot. */
-function requireRewind(node: NodeRow | undefined): void {
-  if (node === undefined || nodeHasFeature(node.status.description?.levelMax ?? 0, 'rewind'))
-    return;
+export function requireRewind(node: NodeRow | undefined): void {
+  if (node === undefined || knowsLogs(node)) return;
   const message = `node ${nodeName(node)} needs a newer Shoal for a database's log: run "shoal cluster upgrade"`;
   throw new ShoalError('failedPrecondition', message, { fields: { isLasting: true } });
 }

@@ -12,6 +12,9 @@ const baseAgeMs = 86_400_000;
 /** A backup that was asked for as a base has not become one, and another follows after this time. */
 const baseRetryMs = 60_000;
 
+/** After data was replaced by an empty or older copy, the user may be about to restore the newest snapshot. */
+const replacedMs = 600_000;
+
 /** Undefined if the state needs no change. */
 export function afterReport(
   state: BackupState,
@@ -26,7 +29,9 @@ export function afterReport(
   const log = { chain, position, untilMs, sinceMs, problem: problemOf(old, report) };
   const ageMs = nowMs - (success?.atMs ?? 0);
   const isNew = chain !== old.chain;
-  const needsBase = report.isCurrent && (isNew || ageMs >= (hasBase ? baseAgeMs : baseRetryMs));
+  const isReplaced = state.seriesMs > (success?.atMs ?? 0) && nowMs < state.seriesMs + replacedMs;
+  const needsBase =
+    report.isCurrent && !isReplaced && (isNew || ageMs >= (hasBase ? baseAgeMs : baseRetryMs));
   if (needsBase && !(isNew && hasBase) && (state.dueAtMs === 0 || state.dueAtMs > nowMs))
     return { ...state, log, dueAtMs: nowMs };
   const isSame = !isNew && sinceMs === old.sinceMs && log.problem === old.problem;

@@ -3,7 +3,8 @@ import { rewindLabel } from '../../../common/pure/labels/labels.ts';
 import { parseDuration } from '../../../common/pure/time/duration.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
-import { hasFeature } from '../../store/levels.ts';
+import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
+import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copyOn, homeNode } from '../../volumes/rules/copies.ts';
@@ -62,6 +63,10 @@ export function rewindTargets(view: StoreView): readonly RewindTarget[] {
     ['copy', 'preview'].includes(exclusion ?? ''),
   );
   return targets.filter(({ volume }) => !leftOut.some((one) => one.volume === volume));
+}
+
+export function knowsLogs(node: NodeRow | undefined): boolean {
+  return nodeHasFeature(node?.status.description?.levelMax ?? 0, 'rewind');
 }
 
 /** The mount that holds the slot's PostgreSQL. */

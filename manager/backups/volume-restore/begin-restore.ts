@@ -15,15 +15,17 @@ import { newestWarning, shrinkWarning } from '../volumes/shrunk-snapshot.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { snapshotView } from '../volumes/backup-views.ts';
 import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
-import { chooseSet, planMember, type RestoreSet } from './restore-set.ts';
+import { chooseSet, planMember, type RestoreSet, type SetMember } from './restore-set.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import {
+  findEnd,
   findMoment,
   momentNotes,
   replacesLiveData,
   replayView,
   wantedMs,
 } from './restore-moment.ts';
+import { requireRewind } from '../rewind/log-jobs.ts';
 import { jobPartsOf } from '../repository/node-jobs.ts';
 import { dumpNotes, filledByDumps } from './dump-restore.ts';
 import { missedJobNotes, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
@@ -133,25 +135,29 @@ export class RestoreStarter {
     const isRecent = last?.key === key && Math.abs(atMs - last.atMs) < listingKeepMs;
     if (isRecent && !DryRun && last.choice.set[0].snapshot.id === ref) return last.choice;
     const jobParts = jobPartsOf(this.#parts);
+    const hasLog = momentMs !== undefined && backedUpRow(view, name)?.backups?.log !== undefined;
+    if (hasLog) requireRewind(node);
     const moment = momentMs
       ? await findMoment(jobParts, { node, name, atMs: momentMs }, signal)
       : undefined;
     const note = missingBackupNote(view, backedUpRow(view, name), node.id);
     const wanted = { name, ref: moment?.base.id ?? ref, note };
-    const set = await chooseSet(view, {
+    const [named, ...others] = await chooseSet(view, {
       name,
       nodeId: node.id,
-      isAlone: Alone || (moment !== undefined && replacesLiveData(view, name, node)),
+      isAlone: Alone || ((hasLog || moment !== undefined) && replacesLiveData(view, name, node)),
       isLatest: wanted.ref === '' || wanted.ref === 'latest',
       list: (one) => this.#parts.list(node, one, signal),
       find: (all) =>
         findSnapshot(all, { ...wanted, ...(isCopyName(name) && { content: 'files' }) }),
     });
     const replays = new Map(moment && [[name, moment.replay]]);
-    for (const { name: one, snapshot } of momentMs === 0 ? set : []) {
-      const query = { node, name: one, atMs: 0, snapshot: snapshot.id };
-      if (snapshot.base) replays.set(one, (await findMoment(jobParts, query, signal)).replay);
-    }
+    const toEnd = async (member: SetMember): Promise<SetMember> => {
+      const end = momentMs === 0 ? await findEnd(jobParts, node, member, signal) : undefined;
+      if (end) replays.set(member.name, end.replay);
+      return { ...member, snapshot: end?.base ?? member.snapshot };
+    };
+    const set: RestoreSet = [await toEnd(named), ...(await Promise.all(others.map(toEnd)))];
     // Without a log, the request that follows a dry run names only the snapshot.
     const nextKey = replays.size === 0 ? `${node.id}/${Alone}/${name}/undefined` : key;
     if (DryRun) this.#chosen = { key: nextKey, atMs, choice: { set, replays } };

@@ -3,6 +3,7 @@ import { refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { parseMoment } from '../../../common/pure/time/moment.ts';
 import { formatRfc3339, optionalTime } from '../../../common/pure/time/rfc3339.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { newLogReplay, type LogReplay } from '../../../proto/gen/objects.ts';
 import type { ReplayInfo, RestoreRequest } from '../../../proto/http/volume-backups.ts';
@@ -15,6 +16,8 @@ import { hasVanished } from '../../volumes/rules/vanished.ts';
 import type { NodeJobParts } from '../repository/node-jobs.ts';
 import { readLog } from '../rewind/log-jobs.ts';
 import { relatedVolumes } from '../rules/backup-sets.ts';
+import { snapshotsBefore } from '../volumes/shrunk-snapshot.ts';
+import type { SetMember } from './restore-set.ts';
 
 export interface Moment {
   readonly base: BackupSnapshot;
@@ -60,6 +63,22 @@ export async function findMoment(
   if (snapshots[0] === undefined || replay === undefined)
     throw refused('the node has found no base');
   return { base: snapshots[0], replay };
+}
+
+/** The end of the log that follows a snapshot. If that is no base, the log of an earlier one may still reach further. */
+export async function findEnd(
+  parts: NodeJobParts,
+  node: NodeRow,
+  { name, snapshot, snapshots }: SetMember,
+  signal: AbortSignal,
+): Promise<Moment | undefined> {
+  const from = (id: string): Promise<Moment> =>
+    findMoment(parts, { node, name, atMs: 0, snapshot: id }, signal);
+  if (snapshot.base) return await from(snapshot.id);
+  const earlier = snapshotsBefore(snapshots, snapshot).findLast(({ base }) => base);
+  const end =
+    earlier?.series === snapshot.series ? await orUndefined(from(earlier.id), signal) : undefined;
+  return end && end.replay.untilMs > snapshot.timeMs ? end : undefined;
 }
 
 export function replayView({ atMs, untilMs, commitMs }: LogReplay): ReplayInfo {

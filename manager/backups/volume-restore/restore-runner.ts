@@ -18,7 +18,8 @@ import {
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { nodeNameOf, nodeRefOf } from '../../specs/nodes/names.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
-import { replayJob } from '../rewind/log-jobs.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { replayJob, requireRewind } from '../rewind/log-jobs.ts';
 import { restoreCommand } from './restore-moment.ts';
 import { activeOperation, putOperation } from '../../volumes/rules/changes.ts';
 import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
@@ -145,6 +146,7 @@ function withReplay(view: StoreView, job: RestoreVolumeJob): RestoreVolumeJob {
   const { replay, toNodeId = '', stack = '' } = volumeRow(view, job.name)?.operation ?? {};
   if (replay === undefined) return job;
   const name = job.sourceName || job.name;
+  if (volumeRow(view, name)?.backups?.log) requireRewind(view.node(asId<'node'>(toNodeId)));
   const command = job.sourceName
     ? `shoal deploy ${stack} --data-from STACK`
     : restoreCommand(view, name, toNodeId);

@@ -5,7 +5,8 @@ import { BackupPass, type BackupResult } from '../../../proto/gen/backups.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { begunOperation } from '../../volumes/rules/changes.ts';
-import { activeStandby } from '../../standby/rules/pairs.ts';
+import { knowsLogs } from '../rules/rewind.ts';
+import { activeStandby, standbyNode } from '../../standby/rules/pairs.ts';
 import { whyUntrusted } from '../../standby/rules/trust.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import type { NodeJobParts } from '../repository/node-jobs.ts';
@@ -55,6 +56,8 @@ export async function backUpPairs(
 export function whyNotOnStandby(view: StoreView, volume: VolumeRow): string | undefined {
   const standby = activeStandby(volume);
   if (standby === undefined) return `${volume.id} has no standby`;
+  if (volume.backups?.log && !knowsLogs(standbyNode(view, volume)))
+    return "the standby's Shoal is too old for the database's log";
   if (!standby.isInSync) return 'the standby is behind';
   return standby.isDoubted || whyUntrusted(view, volume)
     ? 'the standby is not verified'

@@ -5,7 +5,8 @@ import { newBackupPause, type BackupPause } from '../../../proto/gen/objects.ts'
 import { extraDumpSeries, recordsFiles } from '../rules/backup-method.ts';
 import { retentionInForce, storedText, type Taken } from '../rules/backups.ts';
 import { awaitsLoad } from '../rules/dumps.ts';
-import { rewindTargets } from '../rules/rewind.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
+import { knowsLogs, rewindTargets } from '../rules/rewind.ts';
 import { widerRetention } from '../rules/retention.ts';
 import { unsavedError } from '../rules/unsaved-data.ts';
 import { activeOperation } from '../../volumes/rules/changes.ts';
@@ -135,6 +136,8 @@ export class VolumeBackups {
     const jobs = NodeJobs.ofVolume(this.#parts, volume.home, target);
     const { windowMs = 0 } =
       rewindTargets(this.#view).find((one) => one.volume.id === target) ?? {};
+    // An older node would remove the bases of the log.
+    if (windowMs > 0 && !knowsLogs(homeNode(this.#view, volume))) return {};
     const job = { target, keep: undefined, series: seriesOf(volume), windowMs, ...expiry };
     return await runHousekeeping(this.#parts, jobs, job, signal);
   }

@@ -33,8 +33,13 @@ export function checkRewind(
       rewindLabel,
       `keeps PostgreSQL from starting with ${slotless}: first deploy without both`,
     );
-  if (windowMs === 0) return;
   if (windowMs === undefined) refuse(spec, rewindLabel);
+  if (windowMs < formerMs && !isAdmin)
+    throw new ShoalError(
+      'permissionDenied',
+      `lowering or removing ${rewindLabel} needs the admin role, because it removes backups`,
+    );
+  if (windowMs === 0) return;
   const setting = uselessSetting.exec(flags)?.[0];
   if (setting) refuse(spec, rewindLabel, `cannot restore a server that runs with ${setting}`);
   if (env.some((one) => /^POSTGRES_INITDB_WALDIR=./.test(one)))
@@ -50,10 +55,5 @@ export function checkRewind(
       spec,
       rewindLabel,
       `needs backups of the files: remove ${BackupLabel.command} and ${BackupLabel.mode}`,
-    );
-  if (windowMs < formerMs && !isAdmin)
-    throw new ShoalError(
-      'permissionDenied',
-      `lowering ${rewindLabel} needs the admin role, because it removes backups`,
     );
 }

@@ -198,6 +198,7 @@ async function stageReplaced(
   const write = async (): Promise<void> => {
     const { work, undo } = pathsOf(volume);
     await makeWorkDirectory(volume);
+    await removeRewindSlots(replacedPath(volume.directory, id));
     await writeFile(undo, id, { flush: true });
     await syncDirectory(work);
     await syncDirectory(dirname(work));
@@ -307,7 +308,7 @@ async function finishFilling(volume: HostVolume, restore: StagedRestore): Promis
   if (top?.isDirectory() !== true || other !== undefined)
     throw new ShoalError('corrupt', 'the snapshot does not hold exactly one directory');
   await rename(join(filling, top.name), fresh);
-  await removeRewindSlots(fresh).catch(failedProgram('read the restored files'));
+  await removeRewindSlots(fresh);
   await runProgram('sync', ['-f', work]).catch(failedProgram('flush the restored files'));
   await writeNote(volume, restore);
 }

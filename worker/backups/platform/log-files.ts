@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { lchown, lstat, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { runProgram } from '../../../common/platform/programs.ts';
-import { explained, unless } from '../../volumes/platform/file-errors.ts';
+import { explained, failedProgram, unless } from '../../volumes/platform/file-errors.ts';
 import type { DataDirectory, LogFiles } from '../rewind/port.ts';
 import { slotName } from '../rewind/server.ts';
 
@@ -12,8 +12,12 @@ const reading = "read the database's log";
 
 /** Finds what PostgreSQL's data directories hold at `path`. Version 18 has its directory two levels down. */
 async function findInData(top: string, path: string, signal?: AbortSignal): Promise<string[]> {
-  const args = [top, '-maxdepth', '4', '-path', `*/${path}`, '!', '-type', 'l', '-print0'];
-  return (await runProgram('find', args, signal && { signal })).stdout.split('\0').filter(Boolean);
+  const args = [top, '-maxdepth', '5', '-path', `*/${path}`, '!', '-type', 'l', '-print0'];
+  const { stdout } = await runProgram('find', args, signal && { signal }).catch(
+    failedProgram('read the restored files'),
+  );
+  // A name that is not UTF-8 would be decoded into another one, which may be a link.
+  return stdout.split('\0').filter((one) => one !== '' && !one.includes('\uFFFD'));
 }
 
 /** A copy of a database must not keep the log for its original. Nothing may write to `top` meanwhile. */

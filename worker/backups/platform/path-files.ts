@@ -17,6 +17,7 @@ import { syncDirectory } from '../../../common/platform/host-files.ts';
 import { runProgram } from '../../../common/platform/programs.ts';
 import { isShoalError, lastingRefusal, refused, ShoalError } from '../../../common/pure/errors.ts';
 import type { PathFiles, PathTarget } from '../port.ts';
+import { removeRewindSlots } from './log-files.ts';
 import { ConfinedProcess, systemEnv as env } from '../../volumes/platform/confined-process.ts';
 import { explained, failedProgram, unless } from '../../volumes/platform/file-errors.ts';
 import type { HostPaths } from '../../volumes/platform/host-paths.ts';
@@ -79,7 +80,9 @@ export class HostPathFiles implements PathFiles {
         const wants = isClaimed ? [] : [{ path, bytes: sizeBytes }];
         using _room = await this.#scratch.room.claim({ work: 'data', what, wants }, signal);
         await fillDurably(layout, async (target) => {
-          await fill(scratch?.path ?? (await directPath(pathIn(target))));
+          const filled = scratch?.path ?? (await directPath(pathIn(target)));
+          await fill(filled);
+          await removeRewindSlots(filled);
           if (scratch) await copyConfined(scratch.path, pathIn(target), signal);
         });
         await writeNote(layout, `staged ${operationId}`);

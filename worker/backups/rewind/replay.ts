@@ -15,6 +15,7 @@ import {
   type ReplayJob,
 } from '../../../proto/gen/backups.ts';
 import { newLogReplay, type LogReplay } from '../../../proto/gen/objects.ts';
+import type { ContainerSpec } from '../../../proto/gen/specs.ts';
 import type { LocalCopies } from '../../volumes/local-copies.ts';
 import type { OfflineContainers } from '../offline-containers.ts';
 import type { BackupPorts, Repository } from '../port.ts';
@@ -58,7 +59,7 @@ export async function readLog(
     bases.find(({ id }) => id === job.snapshot) ?? baseFor({ runs, bases, known }, ranges, atMs);
   const position = known && known.chain === base.base?.chain ? known.position : 0;
   const path = pathFrom(base, runs, { atMs, position, command });
-  await using scratch = await parts.scratch(0, signal);
+  await using scratch = await parts.scratch(bytesOf(path.spans.slice(-1)), signal);
   const segments = new Segments(parts.logFiles, log, path, scratch.path);
   const { last } = await segments.commitsAround(atMs || Infinity, signal);
   const replay = newLogReplay({
@@ -87,14 +88,19 @@ export async function planReplay(
 ): Promise<Replay | undefined> {
   if (job?.target === undefined || base.base === undefined) return undefined;
   const { target: wanted, command } = job;
+  const position = wanted.chain === base.base.chain ? wanted.position : 0;
   const log = parts.repository(job.log ?? noRepository());
-  const path = pathFrom(base, await runsIn(log, outer), { ...wanted, command });
+  const path = pathFrom(base, await runsIn(log, outer), { ...wanted, position, command });
   const run = async (target: string, signal: AbortSignal): Promise<LogReplay> => {
     const last = await replay(parts, { job, log, path, target }, signal);
     const untilMs = Math.max(wanted.untilMs, path.untilMs);
     return { ...wanted, commitMs: last?.timeMs ?? 0, untilMs };
   };
-  return { sizeBytes: path.spans.reduce((sum, { from, to }) => sum + to - from, 0), run };
+  return { sizeBytes: bytesOf(path.spans), run };
+}
+
+function bytesOf(spans: Run): number {
+  return spans.reduce((sum, { from, to }) => sum + to - from, 0);
 }
 
 async function runsIn(log: Repository, signal: AbortSignal): Promise<readonly Run[]> {
@@ -144,9 +150,8 @@ async function replay(
     const place = { offset: 0, size: first.segmentBytes };
     await files.write(`${directory}/${segmentName(first, first.from)}`, start, place);
     await files.give(directory, data.owner);
-    await recover(parts, job.services, { data, commit: last }, signal);
-  }
-  await files.remove(directory);
+    await recover(parts, imagesOf(job, path.base), { data, commit: last }, signal);
+  } else await files.remove(directory);
   return last;
 }
 
@@ -167,6 +172,17 @@ async function dataOf(
       return { ...data, checkpoint: Number(view.getBigUint64(control.checkpoint, true)) };
   }
   return undefined;
+}
+
+/** The job's images, and then the one that the base has recorded. */
+function imagesOf({ services }: ReplayJob, { base }: BackupSnapshot): readonly OfflineService[] {
+  const { image = '', isPushed: pushedImage = false } = base ?? {};
+  const recorded = services.slice(-1).map((one) => withContainer(one, { image, pushedImage }));
+  const byImage = Map.groupBy(
+    [...services, ...recorded],
+    (one) => one.assignment?.spec?.container?.image,
+  );
+  return [...byImage].flatMap(([name, all]) => (name ? all.slice(0, 1) : []));
 }
 
 /** Runs the first of the images that has the data's major version. */
@@ -193,10 +209,7 @@ async function recover(
   throw refused("no image of the service has the snapshot's version of PostgreSQL");
 }
 
-function withContainer(
-  service: OfflineService,
-  fields: { readonly user: string; readonly command: readonly string[] },
-): OfflineService {
+function withContainer(service: OfflineService, fields: Partial<ContainerSpec>): OfflineService {
   const { assignment } = service;
   const { spec } = assignment ?? {};
   if (!assignment || !spec?.container) return service;
@@ -204,7 +217,10 @@ function withContainer(
   return { ...service, assignment: { ...assignment, spec: { ...spec, container } } };
 }
 
-/** Every setting is a flag, so that none stays in the data. Without workers, no extension's job changes the result. */
+/**
+ * Every setting is a flag, so that none stays in the data. Without workers, no extension's job changes the result.
+ * The script removes the segments itself, because the host cannot trust the directories once the container has run.
+ */
 function recoveryScript(directory: string, { from }: Commit): string {
   const settings = [
     `data_directory=${directory}`,
@@ -220,9 +236,11 @@ function recoveryScript(directory: string, { from }: Commit): string {
     'fsync=off',
     'max_worker_processes=0',
     // The service's own flags may have raised these.
+    'wal_level=logical',
+    'track_commit_timestamp=on',
     'max_prepared_transactions=200',
     'max_replication_slots=100',
-    'shared_buffers=256MB',
+    'shared_buffers=128MB',
     'huge_pages=off',
     'listen_addresses=127.0.0.1',
     'unix_socket_directories=',
@@ -233,5 +251,5 @@ function recoveryScript(directory: string, { from }: Commit): string {
 rm -f postmaster.pid && : >recovery.signal || exit 1
 postgres -D "$PWD" ${settings.map((one) => `-c ${shellQuote(one)}`).join(' ')} &
 until [ ! -e recovery.signal ] && grep -q '^ready' postmaster.pid; do kill -0 $! 2>/dev/null || exit 1; sleep 0.1; done
-kill -INT $! && wait $!`;
+kill -INT $! && wait $! && rm -r ${segmentsName}`;
 }

@@ -51,17 +51,20 @@ export class Segments {
     let found: Commits = { last: undefined, later: undefined };
     for (const [index, span] of [...this.#path.spans.entries()].toReversed()) {
       await this.fetch(index, signal);
-      found = await this.#scan(span, atMs, signal);
+      const { last, later = found.later } = await this.#scan(span, atMs, signal);
+      found = { last, later };
       if (found.last !== undefined) break;
     }
     return found;
   }
 
+  /** Reads the span, and the rest of its last record. */
   async #scan(first: StoredSpan, atMs: number, signal: AbortSignal): Promise<Commits> {
     const end = this.#path.spans.at(-1)?.to ?? 0;
     const scanner = new CommitScanner();
     let last: Commit | undefined;
     for (let from = first.from; from < end; from = startOf(from, scanBytes) + scanBytes) {
+      if (from >= first.to && !scanner.isWithinRecord) break;
       signal.throwIfAborted();
       const length = Math.min(end, startOf(from, scanBytes) + scanBytes) - from;
       const file = `${this.#directory}/${segmentName(first, from)}`;

@@ -33,7 +33,10 @@ const factsQuery = `select json_build_object(
   'systemId', (select system_identifier::text from pg_control_system()),
   'settings', (select json_object_agg(name, setting) from pg_settings where name in ('data_directory', 'fsync', 'full_page_writes',
     'wal_level', 'wal_block_size', 'wal_segment_size', 'max_slot_wal_keep_size', 'max_replication_slots')),
-  'isTemporary', (select setting = '' and source = 'command line' from pg_settings where name = 'listen_addresses'),
+  'isTemporary', (select setting = '' and source = 'command line' from pg_settings where name = 'listen_addresses')
+    and pg_postmaster_start_time() > now() - interval '3 minutes'
+    and not exists(select from pg_replication_slots where slot_name = '${slotName}'),
+  'hasNoLimit', (select source = 'default' from pg_settings where name = 'max_slot_wal_keep_size'),
   'hasTablespaces', exists(select from pg_tablespace where pg_tablespace_location(oid) like '/%'),
   'hasOtherSlots', exists(select from pg_replication_slots where slot_name <> '${slotName}' and not temporary),
   'ownLimit', current_setting('${ownLimit}', true),
@@ -48,6 +51,8 @@ interface Answer {
   readonly settings: Readonly<Record<string, string | undefined>>;
   /** The official image's first start runs such a server. */
   readonly isTemporary: boolean;
+  /** Nobody has set `max_slot_wal_keep_size`. */
+  readonly hasNoLimit: boolean;
   readonly hasTablespaces: boolean;
   readonly hasOtherSlots: boolean;
   readonly ownLimit: string | null;
@@ -146,12 +151,17 @@ function parseAnswer(json = ''): Answer {
     const answer = JSON.parse(json) as Answer;
     const numbers = [answer.nowMs, answer.flushed ?? 0, answer.slot ?? 0];
     const segmentBytes = Number(answer.settings['wal_segment_size']);
-    const isSane = segmentBytes >= pageBytes && Number.isInteger(Math.log2(segmentBytes));
-    const isNamed = /^-?\d{1,20} [\dA-F]{24}$/.test(
-      `${answer.systemId} ${answer.file ?? '0'.repeat(24)}`,
-    );
-    if (isSane && isNamed && numbers.every((one) => Number.isSafeInteger(one) && one >= 0))
-      return answer;
+    const texts = [
+      answer.systemId,
+      answer.file ?? '0'.repeat(24),
+      ...Object.values(answer.settings),
+    ];
+    const isSane =
+      texts.every((one) => typeof one === 'string') &&
+      /^-?\d{1,20} [\dA-F]{24}$/.test(texts.slice(0, 2).join(' ')) &&
+      numbers.every((one) => Number.isSafeInteger(one) && one >= 0) &&
+      Number.isInteger(Math.log2(segmentBytes));
+    if (isSane && segmentBytes >= 2 ** 20 && segmentBytes <= 2 ** 30) return answer;
   } catch {
     // Reported below.
   }

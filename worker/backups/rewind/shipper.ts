@@ -38,6 +38,7 @@ export class LogShipper {
   #job: ShipLogJob;
   #access: { readonly log: ResticRepository; readonly bases: ResticRepository } | undefined;
   #archive: { readonly key: string; readonly log: LogArchive } | undefined;
+  #containerId: string | undefined;
   #status = newLogShipping();
   readonly #rounds = { begun: 0, ended: 0 };
   /** On the monotonic clock. */
@@ -90,15 +91,17 @@ export class LogShipper {
   async #tryRound(signal: AbortSignal): Promise<'absent' | 'behind' | 'current' | 'failed'> {
     const startedMs = this.#parts.clock.nowMs();
     try {
-      const [server] = await findServers(this.#parts, this.#job, signal);
-      const outcome = server ? await this.#round(server, signal) : 'absent';
+      const [task] = await findTasks(this.#parts, this.#job, signal);
+      // The chain may have continued on another node meanwhile.
+      if (task !== this.#containerId) await this.#close();
+      this.#containerId = task;
+      const isPaused = task !== undefined && this.#parts.containers.isHeld(task) === true;
+      if (isPaused && this.#status.error !== '') return 'absent';
+      const server = this.#server();
+      const outcome = server && !isPaused ? await this.#round(server, signal) : 'absent';
       if (outcome !== 'behind') this.#times.currentMs = startedMs;
-      this.#status = {
-        ...this.#status,
-        error: '',
-        isLasting: false,
-        isCurrent: outcome === 'current',
-      };
+      const isCurrent = outcome === 'current';
+      this.#status = { ...this.#status, error: '', isLasting: false, isCurrent };
       return outcome;
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
@@ -114,14 +117,7 @@ export class LogShipper {
   ): Promise<'absent' | 'behind' | 'current'> {
     const facts = await this.#prepare(server, signal);
     if (facts.isTemporary) return 'absent';
-    await using group = new TaskGroup(signal);
-    // Storage that hangs must not keep the slot from its limit.
-    group.spawn('slot', async (inner) => {
-      for (;;) {
-        await this.#parts.clock.sleep(roundMs, inner);
-        await errorOf(this.#prepare(server, inner), inner);
-      }
-    });
+    await using _ = this.#guardSlot(signal);
     const archive = await this.#opened(signal);
     try {
       const { chain, to, untilMs } = await archive.ship(server, facts, signal);
@@ -132,6 +128,23 @@ export class LogShipper {
       if (archive.end !== undefined) await this.#close();
       throw error;
     }
+  }
+
+  #server(): PostgresServer | undefined {
+    const id = this.#containerId;
+    return id === undefined ? undefined : new PostgresServer(this.#parts.containers, id);
+  }
+
+  /** Keeps the slot within its limit while the storage is slow or hangs. */
+  #guardSlot(signal: AbortSignal): AsyncDisposable {
+    const group = new TaskGroup(signal);
+    group.spawn('slot', async (inner) => {
+      for (let server = this.#server(); server; server = this.#server()) {
+        await this.#parts.clock.sleep(roundMs, inner);
+        await errorOf(this.#prepare(server, inner), inner);
+      }
+    });
+    return group;
   }
 
   /** @throws ShoalError with the field `isLasting` if the server's log is useless */
@@ -162,6 +175,7 @@ export class LogShipper {
     if (!access || clock.nowMs() - this.#times.tidiedMs < tidyMs || isRead(access.log.location))
       return;
     this.#times.tidiedMs = clock.nowMs();
+    await using _ = this.#guardSlot(signal);
     const bases = validOnly(await repository(access.bases).snapshots(signal)).map(describeSnapshot);
     // A clock that is ahead must expire nothing.
     const nowMs = Math.min(clock.wallMs(), this.#job.nowMs);
@@ -174,15 +188,14 @@ export class LogShipper {
   }
 }
 
-/** The running tasks that mount the volume and are not paused. Without `serviceId`, they may be of any service. */
-export async function findServers(
-  { copies, containers }: ShipperParts,
+/** The containers of the running tasks that mount the volume. Without `serviceId`, they may be of any service. */
+export async function findTasks(
+  { copies }: ShipperParts,
   { name, serviceId }: ShipLogJob,
   signal: AbortSignal,
-): Promise<readonly PostgresServer[]> {
+): Promise<readonly string[]> {
   return (await copies.host.users(signal))
     .filter((one) => one.isRunning && mounts(one, name) && taskLabels.taskId in one.labels)
     .filter(({ labels }) => serviceId === '' || labels[taskLabels.serviceId] === serviceId)
-    .filter(({ containerId }) => containers.isHeld(containerId) !== true)
-    .map(({ containerId }) => new PostgresServer(containers, containerId));
+    .map(({ containerId }) => containerId);
 }

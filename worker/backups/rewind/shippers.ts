@@ -8,7 +8,8 @@ import {
   type ResticRepository,
   type ShipLogJob,
 } from '../../../proto/gen/backups.ts';
-import { findServers, LogShipper, type ShipperParts } from './shipper.ts';
+import { PostgresServer } from './server.ts';
+import { findTasks, LogShipper, type ShipperParts } from './shipper.ts';
 import { releaseSlot } from './slot.ts';
 
 interface Entry {
@@ -64,7 +65,8 @@ export class LogShippers {
     const entry = this.#entries.get(job.name);
     entry?.stop.abort();
     await entry?.ended;
-    for (const server of await findServers(this.#parts, job, signal)) {
+    for (const id of await findTasks(this.#parts, job, signal)) {
+      const server = new PostgresServer(this.#parts.containers, id);
       const release = server
         .facts('/', 0, signal)
         .then((facts) => releaseSlot(server, facts, signal));

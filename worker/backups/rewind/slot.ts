@@ -25,7 +25,8 @@ export function whyUseless(
     `${settings['data_directory']}/`.startsWith(`${mount}/`);
   if (!holds(path) || otherPaths.some((other) => other.length > path.length && holds(other)))
     return `the server's data directory is not in the volume at ${path}`;
-  return undefined;
+  const inner = otherPaths.find((other) => other.startsWith(`${settings['data_directory']}/`));
+  return inner && `the volume at ${inner} holds a part of its data directory`;
 }
 
 /** Keeps the slot from filling the disk. The server's own limit also holds without Shoal, but it would hit the user's slots too. */
@@ -42,7 +43,7 @@ export async function tendSlot(
   if (isSpent || slot === null) await server.createSlot(signal);
   if (hasOtherSlots && hasOwnLimit(facts)) await server.limitSlots(undefined, signal);
   // PostgreSQL 17 can forbid ALTER SYSTEM.
-  if (!hasOtherSlots && facts.settings['max_slot_wal_keep_size'] === '-1')
+  if (!hasOtherSlots && facts.hasNoLimit)
     await errorOf(server.limitSlots(Math.ceil(limitBytes / 2 ** 20), signal), signal);
 }
 

@@ -77,6 +77,11 @@ export class CommitScanner {
   #readBytes = 0;
   #leftBytes = 0;
 
+  /** True if the pages so far end within a record that may be a commit. */
+  get isWithinRecord(): boolean {
+    return this.#from >= 0 && this.#leftBytes > 0;
+  }
+
   /** @param position that of a page. Only the last call may end within a page */
   *scan(bytes: Uint8Array, position: number): Generator<Commit> {
     const view = viewOf(bytes);

@@ -119,7 +119,7 @@ export class NativePostgres {
   /** Restores a copy, and returns what the query prints there. */
   async queryAt(atMs: number, query: string, snapshot = ''): Promise<string> {
     const { snapshots, replay: target } = await this.plan(atMs, snapshot);
-    const spec = newTaskSpec({ container: newContainerSpec() });
+    const spec = newTaskSpec({ container: newContainerSpec({ image: 'postgres' }) });
     const services = [jobs.newOfflineService({ assignment: newAssignment({ spec }) })];
     const job = { log: this.access('log'), target, services, command: 'restore' };
     const replay = await planReplay(this.parts, snapshots[0], job, this.signal);
@@ -129,7 +129,7 @@ export class NativePostgres {
     await this.parts.repository(this.access('volume')).restore(snapshots[0].id, copy, this.signal);
     await chmod(copy, 0o755);
     await replay.run(copy, this.signal);
-    const script = `rm -f $PGDATA/postmaster.pid; echo "$SQL" | postgres --single postgres 2>/dev/null`;
+    const script = `rm -f $PGDATA/postmaster.pid; echo "$SQL" | postgres --single -c wal_level=logical postgres 2>/dev/null`;
     const text = await this.sh(script, { PGDATA: join(copy, '_data'), SQL: query });
     return [...text.matchAll(/ = "(.*)"/g)].map(([, value]) => value).join();
   }

@@ -100,6 +100,18 @@ describe('a shipped log', { timeout: 300_000 }, () => {
     expect(await pg.queryAt(Date.parse(time), rows)).toBe('1 6');
   });
 
+  test('replays a base with a logical slot, which only a flag of the server allows', async () => {
+    await pg.sh('pg_ctl stop');
+    await pg.startServer('-c wal_level=logical');
+    await pg.sql("select pg_create_logical_replication_slot('changes', 'pgoutput')");
+    await pg.backUp();
+    const atMs = await after('insert into t values (8)');
+    await pg.ship();
+    expect(await pg.queryAt(atMs, rows)).toBe('1 6 7 8');
+    await pg.sql("select pg_drop_replication_slot('changes')");
+    await pg.ship();
+  });
+
   test("limits its slot, but not the user's, and leaves nothing when it ends", async () => {
     const limit = async () => {
       await sleep(200);
