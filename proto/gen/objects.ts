@@ -8558,7 +8558,7 @@ export interface StackCopy {
   readonly unfilled: ReadonlyMap<string, string>;
   /** Its unguarded routes and its ports are closed. A copy that 0.7.0 made is open although `allowed` lacks `visitors`. Needs the feature `privatePorts`. */
   readonly isClosed: boolean;
-  /** The id of `--at`, or empty for the current data. This and the next two fields need the feature `keptData`. */
+  /** The id or the time of `--at`, or empty for the current data. This and the next two fields need the feature `keptData`. */
   readonly at: string;
   /** Until all volumes are filled: the sources that are not read from a new checkpoint. */
   readonly kept: readonly KeptData[];
@@ -8665,6 +8665,8 @@ export interface KeptData {
   readonly checkpointId: string;
   readonly replacedId: string;
   readonly snapshot: string;
+  /** With `snapshot`. Needs the feature `rewind`. */
+  readonly replay: LogReplay | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8677,6 +8679,7 @@ export function newKeptData(fields: Partial<KeptData> = {}): KeptData {
     checkpointId: fields.checkpointId ?? '',
     replacedId: fields.replacedId ?? '',
     snapshot: fields.snapshot ?? '',
+    replay: fields.replay,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8699,10 +8702,15 @@ export function writeKeptData(writer: Writer, value: KeptData): void {
   if (value.checkpointId !== '') writer.string(26, value.checkpointId);
   if (value.replacedId !== '') writer.string(34, value.replacedId);
   if (value.snapshot !== '') writer.string(42, value.snapshot);
+  if (value.replay !== undefined) {
+    const mark = writer.begin(7802);
+    writeLogReplay(writer, value.replay);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const keptDataFields: readonly number[] = [1, 2, 3, 4, 5];
+const keptDataFields: readonly number[] = [1, 2, 3, 4, 5, 975];
 
 export function readKeptData(reader: Reader): KeptData {
   const value: Draft<KeptData> = {
@@ -8711,6 +8719,7 @@ export function readKeptData(reader: Reader): KeptData {
     checkpointId: '',
     replacedId: '',
     snapshot: '',
+    replay: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8731,6 +8740,12 @@ export function readKeptData(reader: Reader): KeptData {
       case 42:
         value.snapshot = reader.string('snapshot');
         break;
+      case 7802: {
+        const outerEnd = reader.enter('replay');
+        value.replay = readLogReplay(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, keptDataFields, unknown);
     }

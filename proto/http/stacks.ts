@@ -47,7 +47,7 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   readonly Prune?: boolean | undefined;
   /** Makes a new stack a preview, or changes a preview's lifetime. */
   readonly ExpiresSeconds?: number | undefined;
-  /** Starts a new stack on a copy of this stack's data. `STACK@ID` reads a snapshot, a checkpoint or replaced content, and needs the admin role. */
+  /** Starts a new stack on a copy of this stack's data. `STACK@ID` reads a snapshot, a checkpoint, replaced content or the data of a time in RFC 3339, and needs the admin role. */
   readonly DataFrom?: string | undefined;
   /** Lifts these limits of such a stack for good. */
   readonly Allow?: readonly Allowance[] | undefined;

@@ -10,7 +10,7 @@ import type { ArchiveHost } from '../volumes/archives/port.ts';
 import type { DockerHost } from '../images/build/host.ts';
 import { getStack } from '../compose/find-stack.ts';
 import { loadProject } from '../compose/project.ts';
-import { type CommandContext, usageError, isRefusal } from '../context.ts';
+import { type CommandContext, isRefusal } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 import { printUrls, warnOfMissingCertificates } from './sites.ts';
 import { adviseOnLostStart, followRelease } from './follow.ts';
@@ -34,18 +34,15 @@ import { nameWaitingVariables, withGenerateHint, withStoredVariables } from '../
 import { withProxyNote } from './proxies.ts';
 import { projectNotes, staleCheckoutNotes } from './notes.ts';
 import { type TimedContext, TimedImages, withTimer } from './timed-deploy.ts';
-import { checkedAt } from '../backups/kept-id.ts';
+import { type CopyFlags, dataFromOf, withoutPorts } from './copy-flags.ts';
 
 /** One scheduled update can outdate two plans: when it starts, and when it writes its first service. */
 const attemptsMax = 3;
 
-export interface DeployFlags extends ComposeOptions, OfferFlags {
+export interface DeployFlags extends ComposeOptions, OfferFlags, CopyFlags {
   readonly checkpoint?: boolean;
   readonly prune?: boolean;
   readonly expires?: string;
-  readonly dataFrom?: string;
-  readonly at?: string;
-  readonly allow?: DeployRequest['Allow'];
   readonly pull?: boolean;
   readonly recreate?: boolean;
   /** True builds every image, and false none. */
@@ -87,6 +84,7 @@ async function loadAndDeploy(
   const times = {
     TimeoutSeconds: timeoutSeconds(args.flags),
     ExpiresSeconds: expiresSeconds(args.flags.expires),
+    DataFrom: dataFromOf(args.flags, context.clock.wallMs()),
   };
   const loaded = { ...args, ...(await load(context, args, signal)), times };
   for (let attempt = 1; ; attempt += 1) {
@@ -109,7 +107,7 @@ async function deployProject(
   const { flags, disk, archives, docker, host, times } = args;
   const { name } = args.project.model;
   const known = await remembered(context, name, signal);
-  const project = withOwnVolumes(args.project, known, flags);
+  const project = withOwnVolumes(withoutPorts(args.project, flags), known, flags);
   const cluster = await getStackPaths(context, project, signal);
   const classes = { ...(await sourceClasses(context, flags, signal)), ...known.PathClasses };
   const whole = prepareProject(
@@ -130,14 +128,14 @@ async function deployProject(
     Prune: flags.prune,
     ...(flags.checkpoint !== undefined && { Checkpoint: flags.checkpoint ? 'required' : 'off' }),
     ...times,
-    DataFrom: flags.at ? `${flags.dataFrom}@${flags.at}` : flags.dataFrom,
     Allow: flags.allow,
     Origin: disk.origin(project.directory),
     NoteDigests: digests,
     NamedByFolder: project.isNamedByFolder,
     PathClasses: prepared.classes,
     PathStates: prepared.states,
-    PreferredNodes: chosen === whole ? undefined : await preferredNodes(context, part, signal),
+    PreferredNodes:
+      chosen === whole || flags.dataFrom ? undefined : await preferredNodes(context, part, signal),
   };
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
   const mode = modeOf(flags);
@@ -237,9 +235,10 @@ async function servicesOf(
 
 function chosenPart(
   project: ComposeProject,
-  { flags: { services = [] }, withDependencies: hasDependencies = true }: DeployArgs,
+  { flags, withDependencies: hasDependencies = true }: DeployArgs,
   whole: PreparedProject,
 ): PreparedProject {
+  const services = flags.service ?? flags.services ?? [];
   const named = namedIn(project.model, services);
   if (services.length === 0) return whole;
   const dependencies = dependenciesOf(hasDependencies ? project.model : undefined);
@@ -314,11 +313,9 @@ async function remembered(
 /** The paths that are data in the source are data in its copy. A stack token may not read them. */
 async function sourceClasses(
   context: CommandContext,
-  { dataFrom, at }: DeployFlags,
+  { dataFrom }: DeployFlags,
   signal: AbortSignal,
 ): Promise<Stack['PathClasses'] | undefined> {
-  if (dataFrom === '') throw usageError('--data-from needs the name of a stack');
-  if (checkedAt(at) && dataFrom === undefined) throw usageError('--at needs --data-from STACK');
   if (dataFrom === undefined) return undefined;
   const source = await getStack(context, dataFrom, signal).catch((error: unknown) => {
     if (!isRefusal(error, 'permissionDenied')) throw error;

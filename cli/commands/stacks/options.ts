@@ -28,7 +28,14 @@ export function addStackVerbs(program: CliCommand, run: RunBody): void {
         .option('--checkpoint', "copy the stack's data first, and change nothing if that fails")
         .option('--no-checkpoint', 'take no checkpoint')
         .option('--data-from <stack>', "start a new, isolated stack on a copy of that stack's data")
-        .option('--at <id>', 'with --data-from: a snapshot, latest, before-N or replaced content')
+        .option(
+          '--at <id>',
+          'with --data-from: a time, a snapshot, latest, before-N or replaced content',
+        )
+        .repeatableOption(
+          '--service <name>',
+          'with --data-from: only this service and its dependencies, without published ports (repeatable)',
+        )
         .repeatableOption(
           '--allow <what>',
           'give such a copy visitors, outbound, networks, cron, backups or alerts (repeatable)',

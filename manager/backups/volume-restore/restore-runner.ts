@@ -20,6 +20,7 @@ import { nodeNameOf, nodeRefOf } from '../../specs/nodes/names.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { replayJob, requireRewind } from '../rewind/log-jobs.ts';
+import { copyOf } from '../../stacks/rules/stack-copy.ts';
 import { restoreCommand } from './restore-moment.ts';
 import { activeOperation, putOperation } from '../../volumes/rules/changes.ts';
 import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
@@ -148,7 +149,7 @@ function withReplay(view: StoreView, job: RestoreVolumeJob): RestoreVolumeJob {
   const name = job.sourceName || job.name;
   if (volumeRow(view, name)?.backups?.log) requireRewind(view.node(asId<'node'>(toNodeId)));
   const command = job.sourceName
-    ? `shoal deploy ${stack} --data-from STACK`
+    ? `shoal deploy ${stack} --data-from ${copyOf(view, stack)?.sources[0]}`
     : restoreCommand(view, name, toNodeId);
   return { ...job, replay: replayJob(view, { name, id: job.operationId, command }, replay) };
 }
@@ -158,7 +159,10 @@ function replayedOps({ id, operation }: VolumeRow, name: string, replay: LogRepl
   const { commitMs, untilMs } = operation?.replay ?? {};
   const isStored = commitMs === replay.commitMs && untilMs === replay.untilMs;
   if (id !== name || operation === undefined || isStored) return [];
-  const restored = newBackupSuccess({ ...operation.restored, atMs: replay.untilMs });
+  // The snapshot of another volume is no backup of this one.
+  const restored = operation.source
+    ? undefined
+    : newBackupSuccess({ ...operation.restored, atMs: replay.untilMs });
   return [putOperation(id, { ...operation, replay, restored })];
 }
 

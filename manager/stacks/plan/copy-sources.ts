@@ -1,11 +1,12 @@
-// Finds what `--data-from STACK --at ID` reads for each of the stack's volumes.
+// Finds what `--data-from STACK --at ID` or `--at TIME` reads for each of the stack's volumes.
 import { checkpointNumber } from '../../../common/pure/backups/kept-id.ts';
 import { replacedAtMs } from '../../../common/pure/backups/replaced-content.ts';
 import { hasIdPrefix } from '../../../common/pure/backups/snapshot-id.ts';
 import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
+import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
-import { newKeptData, Table, type KeptData } from '../../../proto/gen/objects.ts';
+import { newKeptData, Table } from '../../../proto/gen/objects.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { listSnapshots } from '../../backups/repository/node-jobs.ts';
 import { isExtraDump } from '../../backups/rules/backup-method.ts';
@@ -18,15 +19,16 @@ import { compareText } from '../../store/order.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { surveyVolumes } from '../../volumes/api/survey.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import { checkpointScope } from '../checkpoints/rules/scope.ts';
 import { allReleases } from '../rules/stack.ts';
 import { copyOf } from '../rules/stack-copy.ts';
+import { replayedSource, type CopySource } from './copy-moment.ts';
 
-/** What a volume is copied from. Without an id, that is its current data. */
-export interface CopySource extends KeptData {
-  /** Names the kept data in the plan. */
-  readonly text?: string;
-  readonly isDump?: boolean;
+interface SnapshotList {
+  readonly name: string;
+  readonly nodeId: string;
+  readonly snapshots: readonly BackupSnapshot[];
 }
 
 /** A deploy without `--data-from` repeats the request of a copy that has failed. */
@@ -57,9 +59,11 @@ export async function findCopySources(
   if (!hasFeature(view, 'keptData'))
     throw refused('--at needs a newer Shoal on every manager: run "shoal cluster upgrade"');
   const row = view.row(Table.stacks, from);
-  const find = replacedAtMs(at) === undefined ? snapshotSources : replacedSources;
-  const found =
-    row && (checkpointNumber(at) ? checkpointSources(row, at) : await find(parts, row, at, signal));
+  const command = `shoal deploy ${stack} --data-from ${from}`;
+  let found: readonly CopySource[] | undefined;
+  if (checkpointNumber(at)) found = row && checkpointSources(row, at);
+  else if (replacedAtMs(at)) found = row && (await replacedSources(parts, row, at, signal));
+  else found = row && (await backupSources(parts, row, { at, command }, signal));
   if (!found?.length)
     throw new ShoalError(
       'notFound',
@@ -101,10 +105,11 @@ async function replacedSources(
   });
 }
 
-async function snapshotSources(
+/** With a time or `latest`, a database goes on from its snapshot through its log. */
+async function backupSources(
   parts: ControlParts,
   stack: StackRow,
-  at: string,
+  { at, command }: { readonly at: string; readonly command: string },
   signal: AbortSignal,
 ): Promise<readonly CopySource[]> {
   const { volumes } = checkpointScope(parts.proposer.view, stack.id);
@@ -115,6 +120,30 @@ async function snapshotSources(
       return { name, nodeId: node.id, snapshots: all.filter((one) => !isExtraDump(one)) };
     }),
   );
+  const atMs = parseRfc3339(at) ?? 0;
+  const replayed = (source: CopySource): Promise<CopySource> =>
+    replayedSource(parts, source, { atMs, command }, signal);
+  if (atMs === 0) {
+    const isBase = ({ snapshot }: CopySource): boolean =>
+      lists.some(({ snapshots }) => snapshots.some(({ id, base }) => base && id === snapshot));
+    return await Promise.all(
+      snapshotSources(lists, at).map(async (one) =>
+        at === 'latest' && isBase(one) ? await replayed(one) : one,
+      ),
+    );
+  }
+  const earlier = lists.map((one) => ({
+    ...one,
+    snapshots: one.snapshots.filter(({ timeMs }) => timeMs <= atMs),
+  }));
+  const hasLog = ({ name, snapshots }: SnapshotList): boolean =>
+    (snapshots.at(-1)?.base ?? volumeRow(parts.proposer.view, name)?.backups?.log) !== undefined;
+  const databases = earlier.filter(hasLog).map(({ name, nodeId }) => newKeptData({ name, nodeId }));
+  const others = earlier.filter((one) => !hasLog(one));
+  return [...(await Promise.all(databases.map(replayed))), ...snapshotSources(others, 'latest')];
+}
+
+function snapshotSources(lists: readonly SnapshotList[], at: string): readonly CopySource[] {
   const byName = new Map(lists.map(({ name, snapshots }) => [name, snapshots]));
   const whole = (all: readonly BackupSnapshot[]): readonly BackupSnapshot[] =>
     wholeSnapshots(all, (other) => byName.get(other));

@@ -17,7 +17,8 @@ import { checkpointScope } from '../checkpoints/rules/scope.ts';
 import { isStored } from '../data/rules/data-record.ts';
 import { servicesOfStack, shortName, stackOf } from '../rules/stack.ts';
 import { copyOf, lacks } from '../rules/stack-copy.ts';
-import { copyRequest, type CopySource } from './copy-sources.ts';
+import type { CopySource } from './copy-moment.ts';
+import { copyRequest } from './copy-sources.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { createOp, homeOf, putOp } from '../../store/ops.ts';
 import { setHome } from '../../volumes/rules/changes.ts';
@@ -125,11 +126,12 @@ function planVolumes(
     ? volumes.filter(({ name }) => !found.some((one) => one.name === name))
     : [];
   const left = [...omitted, ...lacking].map(({ name }) => name);
-  for (const { text, isDump, ...source } of sources) {
+  for (const { text, isDump, refusal, ...source } of sources) {
     const { name, nodeId, snapshot } = source;
     const own = counterpart(draft, project, from, name);
     if (own === undefined || pairs.has(own)) left.push(name);
     else if (hasData(draft, own)) refuse(`volume ${own} exists: remove it, or choose another name`);
+    else if (refusal) refuse(refusal);
     else if (isDump)
       refuse(
         `the snapshot of ${name} is a dump, which a copy cannot start from: choose one with files, or save the dump with "shoal volume dump ${shellQuote(name)} ${snapshot.slice(0, 8)}"`,

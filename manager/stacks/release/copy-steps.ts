@@ -31,14 +31,22 @@ export function fillCopy({ view, stack, release, nowMs }: Scope): ReturnType<Sta
     const ended = row?.operation?.id === id ? row.operation : undefined;
     if (ended?.state === VolumeOperationState.operationDone) continue;
     const taken = checkpoint?.volumes.find((one) => one.name === from);
-    const { nodeId, checkpointId, replacedId, snapshot } =
+    const { nodeId, checkpointId, replacedId, snapshot, replay } =
       copy.kept.find((one) => one.name === from) ??
       newKeptData({ nodeId: taken?.nodeId ?? '', checkpointId: checkpoint?.id ?? '' });
     const node = view.node(asId(nodeId));
     if (ended !== undefined || node === undefined || (row && !row.operation?.source))
       return fatal(because(ended?.error ?? 'one has changed since the plan'));
     const source = newCheckpointCopy({ id: checkpointId, name: from });
-    const fields = { id, source, stack: stack.id, snapshot, replacedId, startedAtMs: nowMs };
+    const fields = {
+      id,
+      source,
+      stack: stack.id,
+      snapshot,
+      replay,
+      replacedId,
+      startedAtMs: nowMs,
+    };
     // No slot knows an image's volume yet, and `stack rm --volumes` must find it.
     const draft = memoryDraft(stack, { volumes: [...new Set([...stack.memory.volumes, name])] });
     const ops = [...draft.ops, ...restoreOps(view, { name, node, isInPlace: true }, fields)];

@@ -70,6 +70,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
           declaredNames: names.length > 0,
           privatePorts: copy?.isClosed === true,
           keptData: Boolean(copy?.at || copy?.kept.length || copy?.isQuiet),
+          rewind: copy?.kept.some(({ replay }) => replay) === true,
         }),
     },
     {

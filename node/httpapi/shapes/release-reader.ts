@@ -300,5 +300,5 @@ function readGroup(fields: JsonFields | undefined): ReleaseGroup | undefined {
 /** The id is no field of its own, because a manager that ignored it would copy the current data. */
 function readDataFrom(text: string): Pick<Project, 'dataFrom' | 'dataAt'> {
   const [, dataFrom = text, at = ''] = /^(.+)@(.+)$/.exec(text) ?? [];
-  return { dataFrom, dataAt: at.toLowerCase() };
+  return { dataFrom, dataAt: at.includes(':') ? at : at.toLowerCase() };
 }

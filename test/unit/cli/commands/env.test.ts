@@ -330,6 +330,21 @@ describe('variables that have never been set', () => {
   });
 });
 
+test('a copy of one service leaves out the others, and the ports of its source', async () => {
+  const services = {
+    web: { image: 'shell:1', ports: ['80:80'] },
+    db: { image: 'shell:1', ports: ['5432:5432'], volumes: ['data:/data'] },
+  };
+  const files = { 'compose.yaml': JSON.stringify({ services, volumes: { data: {} } }) };
+  await deploy({ files });
+  const copy = { files, projectName: 'look', service: ['db'], plan: true };
+  expect(await deploy(copy)).toContain('--service needs --data-from');
+  await expect(deploy({ ...copy, dataFrom: 'shop', at: '14:03' })).rejects.toThrow('has no zone');
+  const plan = await deploy({ ...copy, dataFrom: 'shop' });
+  expect(plan).toContain('shop_data is copied to look_data');
+  expect(plan).not.toMatch(/web|5432/);
+});
+
 test('after a failed first deploy, only a value of its data is asked for', async () => {
   const Descriptor = { digest: `sha256:${'1'.repeat(64)}` };
   rig.http.engine.json('/distribution/shell:crash/json', { Descriptor, Platforms: [] });

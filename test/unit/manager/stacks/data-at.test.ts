@@ -1,6 +1,7 @@
 // `--data-from STACK --at ID`, and the backups and alerts that a copy lacks.
 import { expect, it } from 'vitest';
 
+import { ShoalError } from '../../../../common/pure/errors.ts';
 import { backupCoverage } from '../../../../manager/backups/rules/backup-coverage.ts';
 import { restoreJob } from '../../../../manager/backups/volume-restore/restore-runner.ts';
 import { selectNews, selectProblems } from '../../../../manager/reports/notify/selection.ts';
@@ -10,7 +11,7 @@ import { newestLevel } from '../../../../manager/store/levels.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { backupRepositoryId } from '../../../../manager/store/tables/backup-repositories.ts';
 import { activeOperation, putOperation } from '../../../../manager/volumes/rules/changes.ts';
-import { newBackupSnapshot, newSnapshotEntry } from '../../../../proto/gen/backups.ts';
+import { newBackupSnapshot, newLogBase, newSnapshotEntry } from '../../../../proto/gen/backups.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { newCopyDetails } from '../../../../proto/gen/volumes.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
@@ -163,6 +164,32 @@ it("takes a snapshot's set, or else the newest from before, and refuses a dump",
   );
   await rig.deploy({ app }, at('d1'));
   expect(rig.jobs).toEqual(['shop_db d1', 'shop_up a1']);
+});
+
+it('replays a log to a time or to its end, beside the earlier snapshots of other volumes', async () => {
+  const rig = await production();
+  const base = { id: 'd1', timeMs: 1000, base: newLogBase() };
+  const up = [2000, 4000].map((timeMs) => ({ id: `a${timeMs}`, timeMs }));
+  rig.hasSnapshots({ db: [base], up });
+  const list = rig.jobResult;
+  rig.jobResult = (job) => {
+    if (job.job.kind !== 'readLog') return list(job);
+    const { atMs } = job.job.value.target;
+    if (atMs > 5000) throw new ShoalError('failedPrecondition', 'it lies in a gap');
+    const replay = objects.newLogReplay({ atMs, untilMs: atMs || 5000, commitMs: 2500 });
+    return { snapshots: [newBackupSnapshot(base)], replay };
+  };
+  const plan = (id, service = app) => rig.plan({ app: service }, at(id));
+  expect(textOf((await plan('latest')).Warnings)).toContain(
+    'from snapshot d1 and its log up to 1970-01-01T00:00:05Z, whose last commit is that of 1970-01-01T00:00:02.5Z',
+  );
+  expect(textOf((await plan('d1')).Warnings)).not.toContain('its log');
+  const inGap = '1970-01-01T00:00:06Z';
+  expect(textOf((await plan(inGap)).Errors)).toContain('volume shop_db: it lies in a gap');
+  expect((await plan(inGap, { volumes: mounts.slice(1) })).Errors).toEqual([]);
+  await rig.deploy({ app }, at('1970-01-01T00:00:03Z'));
+  expect(rig.jobs).toEqual(['shop_db d1', 'shop_up a2000']);
+  expect(rig.view.row(Table.volumes, 'old_db').operation.replay.atMs).toBe(3000);
 });
 
 it('gives a copy no schedule and no alerts until they are allowed, unless 0.7.0 has made it', async () => {
