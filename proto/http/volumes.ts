@@ -180,6 +180,8 @@ export interface HomeChange extends VolumePlan {
   /** The new home. */
   readonly NodeID: string;
   readonly Node: string;
+  /** Volumes that the same tasks need, and that also continue with their copies on the new home. */
+  readonly With?: readonly ClusterVolume[] | undefined;
   /** Volumes that the same tasks need, and whose home is not the new one. */
   readonly Tied: readonly string[];
   /** Present if a task fills the volume with a project's files. `only` if the old home last reported no other content. */

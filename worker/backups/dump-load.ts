@@ -3,6 +3,7 @@ import { concatBytes } from '../../common/pure/text/bytes.ts';
 import { isShoalError, refused } from '../../common/pure/errors.ts';
 import { shellQuote } from '../../common/pure/text/shell-quote.ts';
 import { decodeUtf8 } from '../../common/pure/text/utf8.ts';
+import { containerPathOf, mountPointOver } from '../../common/pure/volumes/image-volumes.ts';
 import { orUndefined } from '../../common/run/failures.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { newOfflineService, type DumpLoading } from '../../proto/gen/backups.ts';
@@ -68,8 +69,27 @@ export async function loadDump(
     for (const [path, name] of load.paths)
       if ((await outputOf(parts, server, `ls -A ${shellQuote(path)}`, signal)) === '')
         throw refused(`the load command has written nothing to volume ${name}`);
+    await refuseOutsideLinks(parts, server, load, signal);
     await server.stop();
   });
+}
+
+/** PostgreSQL links to its log and its tablespaces. Whatever lies outside the filled volumes goes with the container. */
+async function refuseOutsideLinks(
+  parts: DumpLoadParts,
+  server: OfflineContainer,
+  { paths, service }: DumpLoading,
+  signal: AbortSignal,
+): Promise<void> {
+  const roots = [...paths.keys()].map(shellQuote).map((path) => `${path} ${path}/* ${path}/*/*`);
+  const script = `for d in ${roots.join(' ')}; do for l in "$d"/pg_wal "$d"/pg_tblspc/*; do [ ! -L "$l" ] || readlink -f "$l"; done; done`;
+  const mounts = service?.assignment?.spec?.container?.mounts ?? [];
+  const points = [...paths.keys(), ...mounts.map(({ target }) => containerPathOf(target))];
+  for (const target of (await outputOf(parts, server, script, signal)).split('\n'))
+    if (target !== '' && !paths.has(mountPointOver(points, target) ?? ''))
+      throw refused(
+        `the new database keeps a part of itself in ${target}, which the dump does not replace: mount a volume there, and list all mount points of the database in x-shoal.backup.replaces`,
+      );
 }
 
 /** True if a load has failed at a table or a row that an init script may have created. */

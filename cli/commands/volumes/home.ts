@@ -64,8 +64,9 @@ async function changeHome(
   };
   const plan = await send({ DryRun: true });
   const consequences = homeConsequences(plan, { from, nowMs: context.clock.wallMs() });
-  const question = `Make ${plan.Node} the home of ${name}?`;
+  const names = [name, ...(plan.With ?? []).map(({ Name }) => Name)].join(', ');
+  const question = `Make ${plan.Node} the home of ${names}?`;
   await confirm(context, { consequences, question, yes }, signal);
   await send({ Token: plan.Token });
-  context.out(`${printable(`${plan.Node} is the home of ${name}`)}\n`);
+  context.out(`${printable(`${plan.Node} is the home of ${names}`)}\n`);
 }

@@ -17,6 +17,11 @@ export function containerPathOf(path: string): string {
   return `/${path.split('/').filter(Boolean).join('/')}`;
 }
 
+/** The deepest of the mount points that contains `path`. All are results of `containerPathOf`. */
+export function mountPointOver(points: readonly string[], path: string): string | undefined {
+  return points.toSorted().findLast((point) => `${path}/`.startsWith(`${point}/`));
+}
+
 /** The name that takes the place of an anonymous one. Clusters store it: never change the rule. */
 export function volumeNameAt(owner: string, target: string): string {
   const last = target

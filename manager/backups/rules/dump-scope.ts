@@ -4,7 +4,8 @@ import {
   databaseOfDump,
   databaseOfImage,
 } from '../../../common/pure/volumes/databases.ts';
-import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
+import { containerPathOf, mountPointOver } from '../../../common/pure/volumes/image-volumes.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -15,6 +16,7 @@ import { volumeRow, type SlotUses } from '../../volumes/rules/users.ts';
 
 /** The files of these databases often lie among an application's other files. */
 const embedded: ReadonlySet<string> = new Set(['SQLite', 'RocksDB', 'Redis']);
+const logVariable = 'POSTGRES_INITDB_WALDIR=';
 const hostOption =
   /(?:\s-h\s*|\s--host[=\s]+|(?:\bhost|PGHOST|MYSQL_HOST)=|:\/\/(?:[^\s@/]*@)?)["']?([^\s"':/]+)/g;
 
@@ -64,11 +66,35 @@ function inferredPaths(view: StoreView, slot: SlotUses): readonly string[] {
   const directory = dataDirectoryOf(view, slot);
   if (directory === undefined || dumpedDatabase(spec) !== directory.database) return [];
   // PostgreSQL's log is useless without its data, and `initdb` refuses a restored one.
-  const logs = pointsOf(view, slot).filter(
-    ({ path, isWhole }) =>
-      isWhole && spec.task?.container?.env.includes(`POSTGRES_INITDB_WALDIR=${path}`),
+  return [directory, logMountOf(view, slot) ?? directory].map(({ path }) => path);
+}
+
+/** The mount that contains PostgreSQL's log, and the log's directory. */
+function logMountOf(
+  view: StoreView,
+  slot: SlotUses,
+): (MountPoint & { readonly directory: string }) | undefined {
+  const env = slot.service.current.spec.task?.container?.env ?? [];
+  const setting = env.findLast((one) => one.startsWith(logVariable));
+  const directory = containerPathOf(setting?.slice(logVariable.length) ?? '');
+  const points = pointsOf(view, slot);
+  const over = mountPointOver(
+    points.map(({ path }) => path),
+    directory,
   );
-  return [directory, ...logs].map(({ path }) => path);
+  const point = points.find(({ path, isWhole }) => isWhole && path === over);
+  return point && { ...point, directory };
+}
+
+/** Precedes a backup command. It fails, so that the files are stored, if the dump would replace other files beside the log. */
+export function logVolumeGuard(view: StoreView, slot: SlotUses): string {
+  const log = logMountOf(view, slot);
+  if (!log || log.path === log.directory || declaredDumpPaths(slot.service.current.spec)) return '';
+  const isReplaced = inferredPaths(view, slot).includes(log.path);
+  if (!isReplaced || log.path === dataDirectoryOf(view, slot)?.path) return '';
+  const find = `find ${shellQuote(log.path)} -xdev \\( -path ${shellQuote(log.directory)} -o -name lost+found \\) -prune -o ! -type d -print`;
+  const error = `a dump would lose the files in ${log.path} beside the log: move them to another volume, or remove the backup command`;
+  return `[ -z "$(${find} 2>&1)" ] || { echo ${shellQuote(error)} >&2; exit 1; }\n`;
 }
 
 /** The database in the task that the command dumps. Undefined if the command may read another server. */

@@ -176,7 +176,7 @@ function notesOf(
   const warn = ref === '' || ref === 'latest' ? newestWarning : shrinkWarning;
   const warning = warn(name, snapshots, snapshot);
   return [
-    ...dumpNotes(set),
+    ...dumpNotes(view, set),
     ...(replays.get(name)?.atMs ? momentNotes(view, names) : []),
     ...set.flatMap((one) =>
       missedJobNotes(view, one.name, replays.get(one.name)?.untilMs ?? one.snapshot.timeMs),

@@ -23,7 +23,15 @@ export function filledByDumps(view: StoreView, set: RestoreSet): readonly string
   return filled;
 }
 
-export function dumpNotes(set: RestoreSet): readonly string[] {
+export function dumpNotes(view: StoreView, set: RestoreSet): readonly string[] {
   if (set.every(({ snapshot }) => snapshot.fileName === '')) return [];
-  return ['The dump is first loaded into a new database. If that fails, nothing changes.'];
+  const filled = filledByDumps(view, set);
+  const unused = set.filter(({ name, snapshot }) => filled.includes(name) && !snapshot.fileName);
+  return [
+    'The dump is first loaded into a new database. If that fails, nothing changes.',
+    ...unused.map(
+      ({ name, snapshot }) =>
+        `${name} gets only the files of that database. Any others stay in its snapshot: see "shoal volume export ${shellQuote(name)} --snapshot ${snapshot.id.slice(0, 8)}".`,
+    ),
+  ];
 }

@@ -12,6 +12,7 @@ import { whichVanished } from '../../volumes/rules/vanished.ts';
 import type { NewSnapshots } from '../repository/check-scheduler.ts';
 import { backupMethod, extraDumpSeries } from '../rules/backup-method.ts';
 import type { BackupSource, Taken } from '../rules/backups.ts';
+import { logVolumeGuard } from '../rules/dump-scope.ts';
 import { BackupPasses, type Results } from './backup-passes.ts';
 import type { Seat } from './set-meeting.ts';
 import { backUpPairs } from './standby-backups.ts';
@@ -106,8 +107,10 @@ async function storeFiles(
 function commandJob(
   view: StoreView,
   { id, home }: VolumeRow,
-  { service, command }: BackupSource,
+  source: BackupSource,
 ): Partial<BackUpVolumeJob> {
+  const { service } = source;
+  const command = logVolumeGuard(view, source) + source.command;
   const task = tasksMounting(view, id, home.nodeId).find(
     (each) =>
       each.serviceId === service.id && isUp(each) && each.desiredState === TaskState.running,

@@ -48,7 +48,7 @@ import { backupProblems } from './backup-problems.ts';
 import { writerFindings } from './writers.ts';
 import { isOfStopped } from '../../stacks/rules/stopped.ts';
 import { isDown, isReporting } from '../../store/node-status.ts';
-import { orMove } from '../../volumes/rules/remedies.ts';
+import { orMove, rejoinRemedy } from '../../volumes/rules/remedies.ts';
 
 /** How long a failed move or restore that a person asked for stays a problem. */
 const failureShownMs = 3_600_000;
@@ -170,7 +170,9 @@ function diverged(view: StoreView, row: VolumeRow): readonly VolumeFinding[] {
       Kind: 'diverged',
       Volume: id,
       Message: `${describeVolume(id)} has a diverged copy on ${nodeName(node)}, which may hold writes that its home ${homeName(view, row)} lacks`,
-      Remedy: `save what you need from it, then run "shoal volume rm ${shellQuote(id)} --node ${nodeRef(view, node)}"${home.standby ? '' : `; to use that copy instead, run "shoal volume adopt ${shellQuote(id)} ${nodeRef(view, node)}"`}`,
+      Remedy:
+        rejoinRemedy(view, row, node) ??
+        `save what you need from it, then run "shoal volume rm ${shellQuote(id)} --node ${nodeRef(view, node)}"${home.standby ? '' : `; to use that copy instead, run "shoal volume adopt ${shellQuote(id)} ${nodeRef(view, node)}"`}`,
     }));
 }
 

@@ -15,10 +15,9 @@ import {
   volumesOfOperation,
 } from '../rules/changes.ts';
 import { copyOn, leftAtMs } from '../rules/copies.ts';
-import { isBound } from '../rules/mounts.ts';
 import { describeVolume, isHostPath } from '../rules/policy.ts';
 import { getsShippedFiles, holdsOnlyShipped } from '../rules/shipped-copies.ts';
-import { slotsBoundTo, volumeRow } from '../rules/users.ts';
+import { tiedNames, volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { clusterNowMs } from '../../store/cluster-time.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -27,7 +26,12 @@ import { findNode } from '../../controlapi/nodes/node.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
 import { changedMeanwhile, checkAnswered, checkToken, checkUnchanged } from './checks.ts';
 import { answeredCopy, surveyVolume, type Survey } from './survey.ts';
-import { isPairLost, refuseIfPairSurvives, setPlainHome } from '../../standby/rules/lost.ts';
+import {
+  isPairLost,
+  refuseIfPairSurvives,
+  setPlainHome,
+  survivorOf,
+} from '../../standby/rules/lost.ts';
 import { adoptableImages, adoptImage } from '../../standby/api/adopt-image.ts';
 import { missedFields, runsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import { isLeftover } from './remove-copies.ts';
@@ -56,26 +60,52 @@ export async function changeHome(
     const adopted = await adoptImage(parts, context, request);
     return { ...adopted, Tied: tiedElsewhere(parts.proposer.view, name, node) };
   }
-  const survey = await surveyVolume(parts, { name, measure: true, also: node }, context.signal);
-  const { volume } = survey;
-  const target = { survey, node, copy: volume.Copies.find(({ NodeID }) => NodeID === node.id) };
-  refuseIfPairSurvives(parts.proposer.view, survey.row);
-  if (from !== undefined && !isPairLost(parts.proposer.view, survey.row)) checkLost(survey);
-  checkTarget(target);
-  checks[from ?? 'adopt'](target, parts.proposer.view);
+  const { view } = parts.proposer;
+  const targetOf = async (one: string): Promise<Target> => {
+    const query = { name: one, measure: true, also: node };
+    const survey = await surveyVolume(parts, query, context.signal);
+    return { survey, node, copy: survey.volume.Copies.find(({ NodeID }) => NodeID === node.id) };
+  };
+  const named = await targetOf(name);
+  const tied = from === 'empty' ? [] : tiedNames(view, name);
+  const candidates = tied.filter((one) => copyOn(node, one) !== undefined);
+  const others = (await Promise.all(candidates.map(targetOf))).filter((one) =>
+    goesAlong(view, one, name),
+  );
+  const targets = [named, ...others];
+  for (const target of targets) {
+    const { survey } = target;
+    refuseIfPairSurvives(view, survey.row);
+    if (from !== undefined && !isPairLost(view, survey.row)) checkLost(survey);
+    checkTarget(target);
+    checks[from ?? 'adopt'](target, view);
+  }
+  const { volume } = named.survey;
+  const With = others.map(({ survey }) => survey.volume);
+  const copies = [volume, ...With].flatMap(({ Copies }) => Copies);
   const change = {
     Volume: volume,
-    Token: checkToken(request, volume, volume.Copies),
+    With,
+    Token: checkToken(request, volume, copies),
     NodeID: node.id,
     Node: nodeName(node),
-    Tied: tiedElsewhere(parts.proposer.view, name, node),
-    Shipped: shippedPart(parts.proposer.view, survey),
+    Tied: tiedElsewhere(view, name, node).filter((one) => With.every(({ Name }) => Name !== one)),
+    Shipped: shippedPart(view, named.survey),
   };
   if (!request.dryRun)
-    await submitChange(parts, context, (view) =>
-      homeChange(view, target, { from, wallMs: parts.wallMs() }),
+    await submitChange(parts, context, (now) =>
+      homeChange(now, [named, ...others], { from, wallMs: parts.wallMs() }),
     );
   return change;
+}
+
+/** True if the node's copy of a tied volume belongs to the chosen one, as a database's log belongs to its data. */
+function goesAlong(view: StoreView, { survey, node, copy }: Target, chosen: string): boolean {
+  if (!copy || survey.row?.home.nodeId === node.id || survivorOf(view, survey.row)) return false;
+  // A person has copied the host path by hand, so it is newer than a stale copy beside it.
+  if (copy.State === 'stale') return !isHostPath(chosen);
+  const isUnused = copy.Empty && answeredCopy(survey, node.id)?.record === undefined;
+  return copy.State !== 'partial' && !isUnused;
 }
 
 /** A home that merely does not respond may still run the service. */
@@ -156,19 +186,51 @@ function shippedPart(view: StoreView, { volume, row }: Survey): HomeChange['Ship
 }
 
 function tiedElsewhere(view: StoreView, name: string, node: NodeRow): readonly string[] {
-  const uses = slotsBoundTo(view, name).flatMap((slot) => slot.uses.filter(isBound));
-  return [...new Set(uses.map((use) => use.name))]
-    .filter((other) => other !== name)
-    .filter((other) => (volumeRow(view, other)?.home.nodeId ?? node.id) !== node.id)
-    .toSorted();
+  return tiedNames(view, name).filter(
+    (other) => (volumeRow(view, other)?.home.nodeId ?? node.id) !== node.id,
+  );
 }
 
 /** Ends an active operation on all of its volumes, because its runner works on them together. */
 function homeChange(
   view: StoreView,
-  { survey, node, copy }: Target,
+  targets: readonly [Target, ...Target[]],
   { from, wallMs }: { readonly from: HomeRequest['from']; readonly wallMs: number },
 ): Change<void> {
+  const [{ survey, node }] = targets;
+  const names = targets.map((one) => one.survey.volume.Name);
+  const verb = from === undefined ? 'adopt' : 'recover';
+  const nowMs = clusterNowMs(view, wallMs);
+  const active = new Set(names.flatMap((name) => activeOperation(volumeRow(view, name))?.id ?? []));
+  const cancelled = [...active].flatMap((id) => volumesOfOperation(view, id));
+  const error = `cancelled by "shoal volume ${verb} ${shellQuote(survey.volume.Name)}"`;
+  const failures = cancelled.flatMap((row) => {
+    const ops = failOperation(row, { code: 'cancelled', error }, nowMs);
+    // `setPlainHome` raises the generation itself, so only the operation's op is needed.
+    return names.includes(row.id) ? ops.slice(0, 1) : ops;
+  });
+  const source = { stale: ', from its stale copy', empty: ', empty', adopt: '' }[from ?? 'adopt'];
+  const homes = targets.map((target) => newHome(view, target, from, nowMs));
+  const read = new Set([...names, ...cancelled.map(({ id }) => id)]);
+  return {
+    reason: reasonWith(`volume ${verb}`, `${names.join(', ')} on ${nodeName(node)}${source}`),
+    reads: [
+      ...[...read].flatMap((one) => readVolume(view, one)),
+      ...homes.flatMap((one) => one.reads),
+    ],
+    claims: [],
+    ops: [...failures, ...homes.flatMap((one) => one.ops)],
+    result: undefined,
+    needsFreshView: true,
+  };
+}
+
+function newHome(
+  view: StoreView,
+  { survey, node, copy }: Target,
+  from: HomeRequest['from'],
+  nowMs: number,
+): Pick<Change<void>, 'reads' | 'ops'> {
   checkUnchanged(view, survey);
   refuseIfPairSurvives(view, survey.row);
   const name = survey.volume.Name;
@@ -177,20 +239,6 @@ function homeChange(
   if (isStale && volumeRow(view, name)?.placementVersion !== survey.row?.placementVersion)
     throw changedMeanwhile(name);
   const hadData = isStale && holdsData(copyOn(node, name));
-  const verb = from === undefined ? 'adopt' : 'recover';
-  const nowMs = clusterNowMs(view, wallMs);
-  const active = activeOperation(volumeRow(view, name));
-  const cancelled = active ? volumesOfOperation(view, active.id) : [];
-  const failures = cancelled.flatMap((row) =>
-    // `setPlainHome` raises this volume's generation itself, so only the operation's op is needed.
-    failOperation(
-      row,
-      { code: 'cancelled', error: `cancelled by "shoal volume ${verb} ${shellQuote(name)}"` },
-      nowMs,
-    ).slice(0, row.id === name ? 1 : undefined),
-  );
-  const source = { stale: ', from its stale copy', empty: ', empty', adopt: '' }[from ?? 'adopt'];
-  const names = new Set([name, ...cancelled.map(({ id }) => id)]);
   const home = setPlainHome(view, name, findNode(view, node.id), nowMs);
   const dataMs = from === 'stale' ? (survey.row?.home.sinceMs ?? 0) : 0;
   const series = beginSeries(view, name, nowMs);
@@ -203,11 +251,8 @@ function homeChange(
     ? shippedPart(view, survey) !== 'only'
     : survey.volume.Copies.length > 1;
   return {
-    reason: reasonWith(`volume ${verb}`, `${name} on ${nodeName(node)}${source}`),
-    reads: [...[...names].flatMap((each) => readVolume(view, each)), ...series.reads],
-    claims: [],
+    reads: series.reads,
     ops: [
-      ...failures,
       withHomeFields(home, {
         hadData,
         ...(from && missedFields(view, name, runsAfter(view, name, dataMs), nowMs)),
@@ -215,7 +260,5 @@ function homeChange(
       ...series.ops,
       ...(givesUp ? lossOps(view, loss, nowMs) : []),
     ],
-    result: undefined,
-    needsFreshView: true,
   };
 }

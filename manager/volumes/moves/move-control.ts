@@ -15,6 +15,7 @@ import {
 } from '../rules/changes.ts';
 import { copiesOf, copyOn, homeName, homeNode } from '../rules/copies.ts';
 import { cleanPath, describeVolume, isHostPath } from '../rules/policy.ts';
+import { rejoinRemedy } from '../rules/remedies.ts';
 import { volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { pairsAmong, whyNotTarget } from '../../standby/placement/standby-swap.ts';
@@ -83,7 +84,10 @@ function beginChange(
       ops: [],
       result: describeMove(view, volumesOfOperation(view, active.id), active),
     };
-  const obstacle = whyNotMovable(view, volume, volumes, node);
+  const rejoin = !overwrite && volumes.map((row) => rejoinRemedy(view, row, node)).find(Boolean);
+  const obstacle = rejoin
+    ? `that node has a diverged copy; ${rejoin}`
+    : whyNotMovable(view, volume, volumes, node);
   if (obstacle !== undefined) {
     const what = `${describeVolume(volume.id)} to node ${nodeName(node)}`;
     throw refused(`cannot move ${what}: ${obstacle}`);

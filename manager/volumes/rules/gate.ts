@@ -32,6 +32,7 @@ import {
 } from './mounts.ts';
 import { oneOffHold } from './databases/one-offs.ts';
 import { describeVolume, isHostPath } from './policy.ts';
+import { rejoinRemedy } from './remedies.ts';
 import { returningVolumesOfSlot } from './slots.ts';
 import { tasksMounting, volumeRow } from './users.ts';
 import { isFenced } from '../../standby/rules/fenced.ts';
@@ -171,12 +172,16 @@ export function splitHold(view: StoreView, rows: readonly VolumeRow[]): VolumeHo
   const where = (row: VolumeRow): string =>
     `${describeVolume(row.id)} is on ${homeName(view, row)}`;
   const verb = isHostPath(moving.id) ? 'adopt' : 'move';
+  const rejoin = firstOf(rows, (there) =>
+    firstOf(rows, (row) => rejoinRemedy(view, row, homeNode(view, there))),
+  );
   return (
     firstOf(rows, (row) => operationHold(view, row)) ?? {
       volume: moving.id,
       kind: 'waiting',
       reason: `${where(staying)}, but ${where(moving)}`,
-      remedy: `run "shoal volume ${verb} ${shellQuote(moving.id)} ${homeName(view, staying)}"`,
+      remedy:
+        rejoin ?? `run "shoal volume ${verb} ${shellQuote(moving.id)} ${homeName(view, staying)}"`,
     }
   );
 }

@@ -3,14 +3,15 @@ import { asId } from '../../../common/pure/ids.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../specs/nodes/constraint.ts';
-import { nodeName, nodesNamed, nodeRefOf } from '../../specs/nodes/names.ts';
+import { nodeName, nodesNamed, nodeRef, nodeRefOf } from '../../specs/nodes/names.ts';
 import { isReporting } from '../../store/node-status.ts';
+import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { bringBack, copiesOf, leftAtMs, standingOf } from './copies.ts';
+import { bringBack, copiesOf, copyOn, leftAtMs, standingOf } from './copies.ts';
 import { isHostPath } from './policy.ts';
 import { strayImages } from '../../standby/rules/stray.ts';
-import { slotsBoundTo } from './users.ts';
+import { slotsBoundTo, tiedNames, volumeRow } from './users.ts';
 import { isLatestDamaged } from '../../backups/rules/backup-checks.ts';
 import { restoredBackup, successAtLocation } from '../../backups/rules/backup-coverage.ts';
 import { backupRepository } from '../../backups/rules/backups.ts';
@@ -112,4 +113,18 @@ export function backupNote(view: StoreView, row: VolumeRow): string {
   if (hasSnapshot(view, row) || backupRepository(view) === undefined)
     return lostBackupNote(view, row);
   return `; no intact backup is known, but first see "shoal volume snapshots ${shellQuote(row.id)}"`;
+}
+
+/** The remedy if the node is the home of a tied volume, and has a diverged copy of this one. A move would destroy the copy that fits that volume. */
+export function rejoinRemedy(
+  view: StoreView,
+  row: VolumeRow,
+  node: NodeRow | undefined,
+): string | undefined {
+  const copy = copyOn(node, row.id);
+  if (!node || node.id === row.home.nodeId || copy?.empty !== false) return undefined;
+  if (standingOf(row, copy) !== 'diverged') return undefined;
+  const mate = tiedNames(view, row.id).find((one) => volumeRow(view, one)?.home.nodeId === node.id);
+  const adopt = `shoal volume adopt ${shellQuote(row.id)} ${nodeRef(view, node)}`;
+  return mate && `run "${adopt}" to use the copy that lies beside ${mate}`;
 }

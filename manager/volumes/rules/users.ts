@@ -127,6 +127,15 @@ export function openTasksOn(view: StoreView, nodeId: string): readonly TaskRow[]
   return view.tasksOfNode(asId(nodeId)).filter((task) => isPlaced(task) && !isTerminal(task));
 }
 
+/** The other volumes that the same tasks need, wherever their homes are, by name. */
+export function tiedNames(view: StoreView, name: string): readonly string[] {
+  const names = new Set([name]);
+  for (const one of names)
+    for (const use of slotsBoundTo(view, one).flatMap(({ uses }) => uses.filter(isBound)))
+      names.add(use.name);
+  return [...names].slice(1).toSorted();
+}
+
 /** The volumes with the same home that services tie to `volume`, itself included, by name. They move together. */
 export function volumeGroup(view: StoreView, volume: VolumeRow): readonly VolumeRow[] {
   const group = new Map([[volume.id, volume]]);

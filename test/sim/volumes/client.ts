@@ -183,9 +183,10 @@ export class VolumeClient {
   async #choose(request: HomeRequest): Promise<void> {
     const { kind, volume, node, keepsContent } = request;
     const from = kind === 'recover' && { From: keepsContent ? 'stale' : 'empty' };
-    const withdraw = this.#watch.allowHome(request);
+    const names = keepsContent ? tiedTo(volume) : [volume];
+    const allowed = names.map((name) => this.#watch.allowHome({ ...request, volume: name }));
     const answer = await this.#post(kind, { Name: volume, Node: node.nodeId, ...from });
-    if (answer !== undefined && answer.status < 500) withdraw();
+    if (answer !== undefined && answer.status < 500) for (const withdraw of allowed) withdraw();
   }
 
   /** Returns undefined if the cluster has a single node. */

@@ -73,7 +73,7 @@ export function removalConsequences(
 
 /** What `volume adopt` or `volume recover` is about to do, with the age of the data that will count. */
 export function homeConsequences(
-  { Volume: volume, NodeID, Node, Tied, Shipped, Standby }: HomeChange,
+  { Volume: volume, NodeID, Node, With = [], Tied, Shipped, Standby }: HomeChange,
   { from, nowMs }: { readonly from: 'stale' | 'empty' | undefined; readonly nowMs: number },
 ): readonly string[] {
   const { Name, Home, Copies, Services, Operation } = volume;
@@ -85,11 +85,22 @@ export function homeConsequences(
     const newer = changedMs(copy) > changedMs(chosen) ? ': newer than the chosen copy' : '';
     return `${copy.Node} (${copy.State}, ${copyFacts(copy, nowMs)})${newer}`;
   });
+  const alsoGivenUp = With.flatMap((other) =>
+    other.Copies.filter((copy) => copy.NodeID !== NodeID).map((copy) =>
+      copyLine({ ...copy, Volume: other.Name }, nowMs),
+    ),
+  );
   const lines = [
     ...lostHomeLines(volume),
     from === 'empty' || chosen === undefined
       ? freshStart(Name, Node, Shipped)
       : `${Name} continues with the copy on ${Node} (${copyFacts(chosen, nowMs)}).`,
+    ...With.flatMap((other) =>
+      other.Copies.filter((copy) => copy.NodeID === NodeID).map(
+        (copy) =>
+          `The same tasks use ${other.Name}, which also continues with its copy on ${Node} (${copyFacts(copy, nowMs)}).`,
+      ),
+    ),
     chosen?.State === 'stale' &&
       from !== 'empty' &&
       'Every write since that copy was left behind is given up.',
@@ -100,7 +111,7 @@ export function homeConsequences(
     volume.Standby &&
       !Standby &&
       'The standby is given up. What is left of its two copies is kept as diverged.',
-    ...section('These copies are given up, but not deleted:', others),
+    ...section('These copies are given up, but not deleted:', [...others, ...alsoGivenUp]),
     isOperating(volume) && `The running ${Operation?.Kind ?? ''} is cancelled.`,
     Services.length > 0 && Home?.NodeID !== NodeID && `Affected services: ${Services.join(', ')}.`,
     Tied.length > 0 && `The tasks wait until ${Node} is also the home of ${Tied.join(', ')}.`,

@@ -1,3 +1,8 @@
+import { spawnSync } from 'node:child_process';
+import { mkdir, mkdtempDisposable, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -5,6 +10,9 @@ import { volumeSamples } from '../../../../manager/reports/metrics/volume-sample
 import { storedBackups } from '../../../../manager/backups/rules/backups.ts';
 import { CopyState, newVolumeCopy } from '../../../../proto/gen/objects.ts';
 import { MountType, newContainerSpec, newMount } from '../../../../proto/gen/specs.ts';
+import { newDumpLoading } from '../../../../proto/gen/backups.ts';
+import { loadDump } from '../../../../worker/backups/dump-load.ts';
+import { strictCommand } from '../../../../worker/backups/strict-command.ts';
 import { admin, BackupsRig } from '../../../lib/manager/backups-rig.ts';
 
 const pgdata = '/var/lib/postgresql/data';
@@ -44,6 +52,8 @@ test.each([
   [{ image: 'mariadb', path: '/var/lib/mysql', command: '/dump.sh' }, 'command', 'files'],
   [{ image: 'redis', command: 'redis-cli --rdb -' }, 'command', 'files'],
   [{ path: pgdata, second: '/wal', env: ['POSTGRES_INITDB_WALDIR=/wal'] }, 'command', 'command'],
+  [{ path: pgdata, second: '/wal', env: ['POSTGRES_INITDB_WALDIR=/wal/pg'] }, 'command', 'command'],
+  [{ path: pgdata, second: '/wal', env: ['POSTGRES_INITDB_WALDIR=/wall'] }, 'command', 'files'],
   [{ replaces: '/data/' }, 'command', 'files'],
   [{ replaces: '/data, /uploads' }, 'command', 'command'],
   [{ path: pgdata, replaces: 'none' }, both, both],
@@ -139,6 +149,59 @@ test('one job loads a dump into all volumes that it replaces, and an undo swaps 
     { step: 'swap', name: 'data', replacedId: keepAs },
     { step: 'swap', name: 'uploads', replacedId: keepAs },
   ]);
+});
+
+test('a dump fails if the volume of the log has other files', async () => {
+  await using wal = await mkdtempDisposable(join(tmpdir(), 'shoal-wal-'));
+  const env = [`POSTGRES_INITDB_WALDIR=${wal.path}/pg`];
+  const rig = await deployed({ path: pgdata, second: wal.path, env, command: 'echo pg_dumpall' });
+  await rig.backUp();
+  const { command } = rig.jobs.find(({ step }) => step === 'command');
+  const run = () => spawnSync('sh', ['-c', strictCommand(command)], { encoding: 'utf8' });
+  await mkdir(join(wal.path, 'pg'));
+  await writeFile(join(wal.path, 'pg/0001'), '');
+  expect(run()).toMatchObject({ status: 0, stdout: 'pg_dumpall\n' });
+  await writeFile(join(wal.path, 'notes'), '');
+  expect(run()).toMatchObject({ status: 1, stderr: expect.stringContaining('beside the log') });
+});
+
+test.each(['data', 'uploads'])(
+  'a restore of %s does not use stored files of the log',
+  async (name) => {
+    const env = ['POSTGRES_INITDB_WALDIR=/wal/pg'];
+    const rig = await deployed({ path: pgdata, second: '/wal', env, replaces: pgdata });
+    await rig.backUp();
+    const { task } = rig.view.services()[0].current.spec;
+    await rig.deploy({ command: 'pg_dumpall' }, { task });
+    const { Consequences } = await rig.restore({ Name: name });
+    expect(Consequences).toContainEqual(expect.stringContaining('export uploads --snapshot'));
+    expect(rig.jobs.filter(({ step }) => step === 'stage')).toMatchObject([
+      { name: 'data', load: { companions: [{ name: 'uploads', snapshot: '' }] } },
+    ]);
+  },
+);
+
+test('a load fails if the log lies outside the volumes that it fills', async () => {
+  await using root = await mkdtempDisposable(join(tmpdir(), 'shoal-load-'));
+  const [data, wal] = ['data', 'wal'].map((name) => join(root.path, name));
+  for (const path of [data, `${wal}/pg`]) await mkdir(path, { recursive: true });
+  await symlink(`${wal}/pg`, `${data}/pg_wal`);
+  const output = (_, command) =>
+    command.startsWith('cat /proc')
+      ? [Buffer.from(' 0: 00000000:1538 00000000:0000 0A ')]
+      : [spawnSync('sh', ['-c', command]).stdout];
+  const parts = {
+    clock: { nowMs: () => 0 },
+    offline: { run: (_run, _signal, work) => work({ id: 'c', stop: async () => {} }) },
+    feed: async () => {},
+    containers: { output },
+  };
+  const into = (...paths) => {
+    const load = newDumpLoading({ paths: new Map(paths.map((path) => [path, 'v'])) });
+    return loadDump(parts, { load, directories: new Map(), read: () => [] }, admin.signal);
+  };
+  await expect(into(data)).rejects.toThrow(`a part of itself in ${wal}/pg`);
+  await into(data, wal);
 });
 
 test('uploads for which 0.4.0 stored a dump count as not backed up, until a minute later', async () => {

@@ -4,6 +4,8 @@ import { Capability } from '../../../../common/pure/cluster/capabilities.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { VolumeControl } from '../../../../manager/volumes/api/volume-control.ts';
 import { putHome, putOperation } from '../../../../manager/volumes/rules/changes.ts';
+import { VolumeMoveControl } from '../../../../manager/volumes/moves/move-control.ts';
+import { splitHold } from '../../../../manager/volumes/rules/gate.ts';
 import { volumeRow } from '../../../../manager/volumes/rules/users.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
@@ -75,6 +77,7 @@ function start(copies, homes = {}, kept = {}, pairs = {}) {
     remove: (name, fields = {}) => control.remove(context, request(name, fields)),
     prune: (dryRun = false) => control.prune(context, { names: [], dryRun }),
     adopt: (name, node, fields = {}) => control.adopt(context, request(name, { node, ...fields })),
+    move: (name, nodeRef) => new VolumeMoveControl(rig.parts).begin(context, { name, nodeRef }),
     recover: (name, node, from) => control.recover(context, request(name, { node, from })),
     service: (name, sources, defaultPolicy = specs.VolumePolicy.volumesExclusive) => {
       const mounts = sources.map((source) =>
@@ -379,6 +382,43 @@ describe('adopt', () => {
       expect((await adopt(name, 'b')).Shipped).toBe(part);
     },
   );
+
+  test('takes the volumes of a service together, in one change set', async () => {
+    const copies = { a: { pg: live(), wal: live() }, b: { pg: live(2), wal: live(2) } };
+    const { adopt, row, service, reasons } = start(copies, { pg: 'a', wal: 'a' });
+    service('db', ['pg', 'wal']);
+    const plan = await adopt('pg', 'b', { dryRun: true });
+    expect(plan).toMatchObject({ With: [{ Name: 'wal' }], Tied: [] });
+    await adopt('pg', 'b', { token: plan.Token });
+    expect([row('pg').home.nodeId, row('wal').home.nodeId, reasons().length]).toEqual([
+      'b',
+      'b',
+      1,
+    ]);
+  });
+
+  test.each([
+    [sealed(), 'b'],
+    [incoming(), 'down'],
+    [{ empty: true }, 'down'],
+  ])('a recovery beside the copy %j leaves the tied volume on %s', async (wal, home) => {
+    const copies = { down: { pg: live(), wal: live() }, b: { pg: sealed(), wal } };
+    const { recover, row, service } = start(copies, { pg: 'down', wal: 'down' });
+    service('db', ['pg', 'wal']);
+    await recover('pg', 'b', 'stale');
+    expect(row('wal').home.nodeId).toBe(home);
+  });
+
+  test('is the advice for volumes that are apart, if a move would meet a diverged copy', async () => {
+    const copies = { a: { wal: live() }, b: { pg: live(), wal: live(2) } };
+    const { fixture, row, service, move } = start(copies, { pg: 'b', wal: 'a' });
+    service('db', ['pg', 'wal']);
+    const advice = 'run "shoal volume adopt wal b"';
+    const rows = [row('pg'), row('wal')];
+    for (const order of [rows, rows.toReversed()])
+      expect(splitHold(fixture.view, order).remedy).toContain(advice);
+    await expect(move('wal', 'b')).rejects.toThrow(advice);
+  });
 
   test('cancels a move on all its volumes, but never takes the copy that the move fills', async () => {
     const copies = { a: { pg: live(), wal: live() }, b: { pg: sealed() }, c: { pg: {} } };
