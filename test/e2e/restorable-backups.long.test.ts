@@ -10,7 +10,9 @@ import { Cluster } from './lib/project-cluster.ts';
 import { dumpStep } from './restorable-backups/dump-step.ts';
 import { images } from './restorable-backups/images.ts';
 import { lostNodeStep } from './restorable-backups/lost-node-step.ts';
+import { nodeCopiesStep } from './restorable-backups/node-copies-step.ts';
 import { redisSteps } from './restorable-backups/redis-steps.ts';
+import { replacedDataStep } from './restorable-backups/replaced-data-step.ts';
 import { setStep } from './restorable-backups/set-step.ts';
 
 const cluster = new Cluster(images);
@@ -19,5 +21,7 @@ beforeAll(() => setBackupRepository(cluster.bed.host(1)));
 dumpStep(cluster);
 setStep(cluster);
 redisSteps(cluster);
+nodeCopiesStep(cluster);
+replacedDataStep(cluster);
 // This step leaves n3 without power, so it comes last.
 lostNodeStep(cluster);

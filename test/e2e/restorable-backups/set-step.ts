@@ -29,12 +29,14 @@ export function setStep(cluster: Cluster): void {
     const stack = new Stack(cluster, 'set');
     await stack.deploy(services);
     await stack.sql('db', 'create table bulk (id int, filler text)');
+    // Without a schedule, a set takes another service's volume only if that has a backup.
+    await cluster.must('shoal volume backup set_uploads');
     const ledgers = [uploadLedger(cluster), bulkLedger(cluster)];
 
     await backUpUnderWrites(ledgers, () => cluster.must('shoal volume backup set_data'));
     const snapshots = await Promise.all(['data', 'wal', 'uploads'].map((v) => stack.snapshots(v)));
     const one = [{ Content: 'files' }];
-    expect(snapshots).toMatchObject([one, one, one]);
+    expect(snapshots).toMatchObject([one, one, [...one, ...one]]);
 
     const last = await stack.sql('db', 'select max(id) from inserted');
     await cluster.must('shoal volume restore set_data --yes');
@@ -42,7 +44,7 @@ export function setStep(cluster: Cluster): void {
     expect(rows).not.toContain(last);
     await Promise.all(ledgers.map((ledger) => ledger.expectIntact()));
 
-    const listing = `shoal volume files set_uploads --snapshot ${snapshots[2][0].ID} --format {{.Path}}`;
+    const listing = `shoal volume files set_uploads --snapshot ${snapshots[2][1].ID} --format {{.Path}}`;
     const files = new Set((await cluster.must(listing)).split('\n'));
     expect(
       rows.filter((id) => !files.has(id)),

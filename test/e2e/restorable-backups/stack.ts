@@ -10,6 +10,7 @@ interface Service {
   readonly image: string;
   readonly on: string;
   readonly volumes?: readonly string[];
+  readonly mode?: 'global';
   readonly [key: string]: unknown;
 }
 
@@ -31,18 +32,18 @@ export class Stack {
   }
 
   /** Deploys or updates the stack, with the volumes that its services mount. */
-  async deploy(services: Readonly<Record<string, Service>>): Promise<void> {
+  async deploy(services: Readonly<Record<string, Service>>, flags = ''): Promise<void> {
     const project = { name: this.#name, services: {}, volumes: {} };
-    for (const [name, { image, on, ...rest }] of Object.entries(services)) {
+    for (const [name, { image, on, mode, ...rest }] of Object.entries(services)) {
       project.services[name] = {
         image: `${this.#cluster.registry}/${image}`,
-        deploy: { placement: { constraints: [on] } },
+        deploy: { mode, placement: { constraints: [on] } },
         ...rest,
       };
       for (const mount of rest.volumes ?? []) project.volumes[mount.split(':')[0]] = {};
     }
     await writeFile(this.#cluster.path(`${this.#name}.yaml`), JSON.stringify(project));
-    await this.#cluster.must(`shoal deploy --yes -f ${this.#name}.yaml`);
+    await this.#cluster.must(`shoal deploy --yes -f ${this.#name}.yaml ${flags}`);
   }
 
   /** Waits until the service's PostgreSQL answers, and runs each statement in its own transaction. @returns the rows, one a line */

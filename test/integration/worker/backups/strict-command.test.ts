@@ -11,7 +11,7 @@ const root = mkdtempSync(join(tmpdir(), 'shoal-shells-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
 /** Runs a command as in an image that has only these shells. */
-function imageWith(shells) {
+function imageWith(shells: Record<string, string>) {
   const PATH = mkdtempSync(join(root, 'bin-'));
   const programs = { cat: 'cat', head: 'head', yes: 'yes', timeout: 'timeout', ...shells };
   for (const [name, program] of Object.entries(programs))

@@ -79,7 +79,7 @@ test('a small terminal keeps the services that are not ready, below other text',
   expect(seen).toEqual([lines, [], 'waiting for the daemon to answer again\n', lines]);
 });
 
-test.for([
+test.for<[object, RegExp]>([
   [{ Checkpoint: { State: 'skipped', Reason: 'slow', Omitted: [] } }, /^0 no checkpoint: slow/],
   [{ DataUndoable: true }, /^1000 .*rollback shop --data --undo/],
   [{ DataReplaced: '20270109-120000' }, /^1000 .*--data-from shop --at 20270109-120000"/],
