@@ -61,6 +61,8 @@ import { missingBackupNote } from '../rules/lost-backup.ts';
 import { nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
 import { jobPartsOf, listSnapshots, listWhole } from '../repository/node-jobs.ts';
 import { copyNamesOf, oneTarget, backedUpRow } from '../rules/node-copies.ts';
+import { trackUnreportedCopies } from './copy-tracker.ts';
+import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
 
 const passwordBytes = 24;
 
@@ -159,9 +161,11 @@ export class BackupControl implements VolumeBackupApi {
     };
   }
 
-  request(context: RequestContext, given: string): Promise<BackupStatus> {
+  async request(context: RequestContext, given: string): Promise<BackupStatus> {
     const name = cleanPath(given);
-    return submitChange(this.#parts, context, (view) => {
+    if (ownsVolume(this.#view, context.scope, name))
+      await trackUnreportedCopies(this.#parts, context, volumeOfCopy(name));
+    return await submitChange(this.#parts, context, (view) => {
       requireStorage(view);
       const readOnly = whyReadOnly(view);
       if (readOnly !== undefined) throw new ShoalError('failedPrecondition', readOnly);

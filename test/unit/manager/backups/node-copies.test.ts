@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
-import { newVolumeInventory, Table } from '../../../../proto/gen/objects.ts';
+import { newVolumeCopy, newVolumeInventory, Table } from '../../../../proto/gen/objects.ts';
 import {
   newRestartPolicy,
   NodeAvailability,
@@ -187,4 +187,21 @@ test('no task stops on a paused node', async () => {
   const rig = await withCopies({ mode: 'stop' });
   rig.nodeSpec('n2', { availability: NodeAvailability.pause });
   expect((await rig.backUp('data@n2')).Error).toContain('node n2 is paused');
+});
+
+test('a request takes a copy whose first write its node has not reported yet', async () => {
+  const rig = new BackupsRig();
+  await rig.setRepository({});
+  await rig.deploy({}, everywhere);
+  for (const id of ['n1', 'n2', 'n3']) {
+    rig.nodeDescription(id, { levelMax: 8 });
+    rig.copy(id, 'data', { empty: id !== 'n2' });
+  }
+  await rig.pass();
+  rig.onCall = (id) => {
+    const copies = [{ copy: newVolumeCopy({ name: 'data', empty: id === 'n1' }) }];
+    return { copies };
+  };
+  const { Requests } = await rig.backups.request(admin, 'data');
+  expect(Requests).toEqual({ 'data@n2': 1, 'data@n3': 1 });
 });
