@@ -23,17 +23,17 @@ export function replacedDataStep(cluster: Cluster): void {
     const rollback = await cluster.must(
       'shoal stack rollback till --data --yes --accept data/2 2>&1',
     );
-    const printed = /"(shoal deploy till-old --data-from till --at [^"]+)"/.exec(rollback);
-    expect(printed, rollback).not.toBeNull();
+    const advice = /shoal deploy till-old --data-from till --at [^"]+/;
+    expect(rollback).toMatch(advice);
     const copy = new Stack(cluster, 'till-old');
-    await cluster.must(`${printed[1]} --yes -f till.yaml`);
+    await cluster.must(`${advice.exec(rollback)[0]} --yes -f till.yaml`);
     expect(await copy.sql('db', rows)).toBe('1\n2');
     expect(await stack.sql('db', rows)).toBe('1');
 
     await cluster.must('shoal volume repository set --schedule @yearly');
-    onTestFinished(
-      async () => void (await cluster.must('shoal volume repository set --schedule none')),
-    );
+    onTestFinished(async () => {
+      await cluster.must('shoal volume repository set --schedule none');
+    });
     const shown = await cluster.must('shoal volume repository show');
     expect(shown).toContain('till_data (pauses till_db)');
     expect(shown).toContain('till-old_data: it belongs to a copy');
