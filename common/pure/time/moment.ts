@@ -19,7 +19,8 @@ export function looksLikeMoment(text: string): boolean {
 export function parseMoment(given: string, nowMs: number): number {
   const text = given.trim();
   const nanoseconds = parseDuration(/^(.+) ago$/i.exec(text)?.[1]?.replaceAll(' ', '') ?? '');
-  if (nanoseconds !== undefined) return Math.floor(nowMs - nanoseconds / 1e6);
+  if (nanoseconds !== undefined && nanoseconds / 1e6 + 1 <= nowMs)
+    return Math.floor(nowMs - nanoseconds / 1e6);
   const [, date, hour, minute, second = '00', utc, hours, minutes = '00'] =
     absolute.exec(text) ?? [];
   if (hour !== undefined && !utc && !hours)

@@ -27,7 +27,7 @@ export function afterReport(
   const hasBase = chain !== '' && success?.chain === chain;
   const sinceMs = (chain === old.chain && old.sinceMs) || (hasBase ? success.atMs : 0);
   const log = { chain, position, untilMs, sinceMs, problem: problemOf(old, report) };
-  const ageMs = nowMs - (success?.atMs ?? 0);
+  const ageMs = nowMs - Math.max(success?.atMs ?? 0, state.failedAtMs);
   const isNew = chain !== old.chain;
   const isReplaced = state.seriesMs > (success?.atMs ?? 0) && nowMs < state.seriesMs + replacedMs;
   const needsBase =

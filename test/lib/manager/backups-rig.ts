@@ -11,6 +11,7 @@ import {
   encodeBackupResult,
   newBackupResult,
   newBackupSnapshot,
+  newLogShipping,
 } from '../../../proto/gen/backups.ts';
 import { newCopyRecord } from '../../../proto/gen/objects.ts';
 import { context, ControlRig } from './control-rig.ts';
@@ -39,7 +40,7 @@ function stepOf({ kind, value }) {
   return kind === 'backUp' ? passNames[value.pass] : kind;
 }
 
-const backgroundSteps = new Set(['prune', 'inspect', 'readData', 'checkSwap']);
+const backgroundSteps = new Set(['prune', 'inspect', 'readData', 'checkSwap', 'shipLog']);
 
 /** A leader with its deciders and its control API on n1, and nodes whose restic jobs are scripted. It starts at midnight UTC. */
 export class BackupsRig extends HomesRig {
@@ -57,6 +58,13 @@ export class BackupsRig extends HomesRig {
   reported = {};
   /** Why a pause cannot save a volume, by its name. */
   stopReasons = {};
+  /** What a home reports of a database's log, given the job. */
+  shipping = (): object => ({
+    chain: 'a',
+    position: 8,
+    untilMs: this.clock.wallMs(),
+    isCurrent: true,
+  });
   isAppendOnly = false;
   /** By location. */
   readonly repositories = new Map();
@@ -212,6 +220,8 @@ export class BackupsRig extends HomesRig {
 
   #result(nodeId, { location, password }, { kind, value }) {
     const stored = this.repositories.get(location) ?? { password, snapshots: [] };
+    if (kind === 'shipLog') return { shipping: newLogShipping(this.shipping(value)) };
+    if (kind === 'readLog') return { snapshots: stored.snapshots.slice(-1), replay: value.target };
     if (kind === 'housekeeping')
       return { isAppendOnly: this.isAppendOnly, snapshots: stored.snapshots };
     if (stored.password !== password) throw new ShoalError('permissionDenied', 'wrong password');
@@ -226,6 +236,7 @@ export class BackupsRig extends HomesRig {
       timeMs: this.clock.wallMs(),
       hostname: nodeId,
       series: value.series,
+      base: value.base,
       set: value.set ?? '',
       partners: value.partners ?? [],
       fileName: value.pass === BackupPass.passCommand ? 'dump' : '',

@@ -60,7 +60,8 @@ export class LogArchive implements AsyncDisposable {
   /** Ships the flushed log, as far as one span holds it. Begins a new chain unless the server continues the stored one. */
   async ship(server: PostgresServer, facts: ServerFacts, signal: AbortSignal): Promise<Span> {
     const flushed = facts.flushed ?? 0;
-    if (this.#end && !(await continues(this.#end, server, facts, signal))) await this.#endChain();
+    // A chain whose first upload has failed has no end, and its pieces must not stay either.
+    if (!this.#end || !(await continues(this.#end, server, facts, signal))) await this.endChain();
     const before = this.#end;
     if (before?.to === flushed) return (this.#end = { ...before, untilMs: facts.nowMs });
     const from = startOf(before?.to ?? flushed - 1, pageBytes);
@@ -107,7 +108,7 @@ export class LogArchive implements AsyncDisposable {
     const run = runsOf(kept).find((one) => one.at(-1)?.id === this.#end?.id);
     const newest = snapshots.findLast(({ base }) => base?.chain === this.#end?.chain);
     if (run?.at(-1)?.to !== this.#end?.to || (run && newest && !isBaseOf(run, newest)))
-      await this.#endChain();
+      await this.endChain();
     if (spare.length === 0) return;
     await this.#closeSpan();
     await this.#repository.remove(
@@ -115,6 +116,11 @@ export class LogArchive implements AsyncDisposable {
       signal,
     );
     await this.#repository.prune(signal);
+  }
+
+  async endChain(): Promise<void> {
+    this.#end = undefined;
+    await this.#closeSpan();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -148,7 +154,7 @@ export class LogArchive implements AsyncDisposable {
       const bytes = await server.read(facts, from, to, signal);
       const last = bytes.length === to - from ? lastPageIn(bytes, from) : undefined;
       if (last === undefined) {
-        await this.#endChain();
+        await this.endChain();
         throw new ShoalError('conflict', 'the server has removed a part that was not shipped');
       }
       if (last >= 0)
@@ -156,11 +162,6 @@ export class LogArchive implements AsyncDisposable {
       await this.#parts.logFiles.write(`${spool.path}/${piecesName}/${hex(from, 16)}`, bytes);
     }
     return tail;
-  }
-
-  async #endChain(): Promise<void> {
-    this.#end = undefined;
-    await this.#closeSpan();
   }
 
   async #closeSpan(): Promise<void> {

@@ -23,8 +23,15 @@ import { describeSnapshot, validOnly } from '../snapshots.ts';
 import type { DataDirectory } from './port.ts';
 import { Segments } from './segments.ts';
 import { rangesOf, runsOf, spansIn, untilOf, type Run, type StoredSpan } from './spans.ts';
-import { baseFor, pathFrom, type LogPath } from './stored-log.ts';
-import { lsnText, segmentName, startOf, type Commit } from './wal-pages.ts';
+import { baseFor, brokenLog, pathFrom, type LogPath } from './stored-log.ts';
+import {
+  isStartOfPage,
+  lsnText,
+  pageBytes,
+  segmentName,
+  startOf,
+  type Commit,
+} from './wal-pages.ts';
 
 const mountPath = '/shoal-data';
 const segmentsName = 'shoal-log';
@@ -132,9 +139,19 @@ async function replay(
       new Set((await Promise.all(both)).map((bytes) => hash('sha256', bytes, 'hex'))).size === 1
     );
   };
+  // A clone of the server may have continued the chain. Its bytes then differ on the last page that the base is known to have.
+  const isOwnLog = async (): Promise<boolean> => {
+    const end = path.spans.at(-1)?.to ?? 0;
+    if (data.checkpoint >= end) return !job.target?.atMs;
+    const from = startOf(Math.max(data.checkpoint, path.base.base?.position ?? 0), pageBytes);
+    const to = Math.min(end, from + pageBytes);
+    const own = await bytesIn(`${data.path}/pg_wal`, from, to);
+    return isStartOfPage(own, await bytesIn(directory, from, to), from);
+  };
   await files.clear(directory);
   const segments = new Segments(files, log, path, directory);
   await segments.fetch(0, signal);
+  if (!(await isOwnLog())) throw brokenLog(path, 0, 'from another server');
   const { last, later } = await segments.commitsAround(job.target?.atMs || Infinity, signal);
   if (later && (await isInBase(later)))
     throw refused(

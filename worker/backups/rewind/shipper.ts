@@ -1,6 +1,6 @@
 import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
-import { errorOf } from '../../../common/run/failures.ts';
+import { errorOf, orUndefined } from '../../../common/run/failures.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import {
@@ -40,6 +40,8 @@ export class LogShipper {
   #archive: { readonly key: string; readonly log: LogArchive } | undefined;
   #containerId: string | undefined;
   #status = newLogShipping();
+  /** Shoal's copies have no slot. One may continue the stored bytes, and still lack commits that were never shipped. */
+  #wasReplaced = false;
   readonly #rounds = { begun: 0, ended: 0 };
   /** On the monotonic clock. */
   readonly #times: { askedMs: number; currentMs: number; tidiedMs: number };
@@ -70,9 +72,12 @@ export class LogShipper {
   }
 
   /** Ends once the server has left the node, and the leader no longer asks. */
-  async run(signal: AbortSignal): Promise<void> {
+  async run(outer: AbortSignal): Promise<void> {
     const { clock } = this.#parts;
     await using _ = { [Symbol.asyncDispose]: () => this.#close() };
+    await using group = new TaskGroup(outer);
+    const { signal } = group;
+    group.spawn('slot', (inner) => this.#guardSlot(inner));
     for (let waitMs = retryMs; ;) {
       const startedMs = clock.nowMs();
       this.#rounds.begun += 1;
@@ -95,10 +100,10 @@ export class LogShipper {
       // The chain may have continued on another node meanwhile.
       if (task !== this.#containerId) await this.#close();
       this.#containerId = task;
-      const isPaused = task !== undefined && this.#parts.containers.isHeld(task) === true;
+      const server = this.#server(task);
+      const isPaused = task !== undefined && server === undefined;
       if (isPaused && this.#status.error !== '') return 'absent';
-      const server = this.#server();
-      const outcome = server && !isPaused ? await this.#round(server, signal) : 'absent';
+      const outcome = server ? await this.#round(server, signal) : 'absent';
       if (outcome !== 'behind') this.#times.currentMs = startedMs;
       const isCurrent = outcome === 'current';
       this.#status = { ...this.#status, error: '', isLasting: false, isCurrent };
@@ -117,8 +122,9 @@ export class LogShipper {
   ): Promise<'absent' | 'behind' | 'current'> {
     const facts = await this.#prepare(server, signal);
     if (facts.isTemporary) return 'absent';
-    await using _ = this.#guardSlot(signal);
     const archive = await this.#opened(signal);
+    if (this.#wasReplaced) await archive.endChain();
+    this.#wasReplaced = false;
     try {
       const { chain, to, untilMs } = await archive.ship(server, facts, signal);
       this.#status = { ...this.#status, chain, position: to, untilMs };
@@ -130,27 +136,30 @@ export class LogShipper {
     }
   }
 
-  #server(): PostgresServer | undefined {
-    const id = this.#containerId;
-    return id === undefined ? undefined : new PostgresServer(this.#parts.containers, id);
+  #server(task: string | undefined): PostgresServer | undefined {
+    const { containers } = this.#parts;
+    return task && containers.isHeld(task) !== true
+      ? new PostgresServer(containers, task)
+      : undefined;
   }
 
-  /** Keeps the slot within its limit while the storage is slow or hangs. */
-  #guardSlot(signal: AbortSignal): AsyncDisposable {
-    const group = new TaskGroup(signal);
-    group.spawn('slot', async (inner) => {
-      for (let server = this.#server(); server; server = this.#server()) {
-        await this.#parts.clock.sleep(roundMs, inner);
-        await errorOf(this.#prepare(server, inner), inner);
-      }
-    });
-    return group;
+  /** Keeps the slot within its limit while the storage is slow or hangs. The server may restart meanwhile. */
+  async #guardSlot(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const { begun } = this.#rounds;
+      await this.#parts.clock.sleep(roundMs + retryMs, signal);
+      if (this.#rounds.begun > begun) continue;
+      const tasks = await orUndefined(findTasks(this.#parts, this.#job, signal), signal);
+      const server = this.#server(tasks?.[0]);
+      if (server) await errorOf(this.#prepare(server, signal), signal);
+    }
   }
 
   /** @throws ShoalError with the field `isLasting` if the server's log is useless */
   async #prepare(server: PostgresServer, signal: AbortSignal): Promise<ServerFacts> {
     const facts = await server.facts(this.#job.path, this.#archive?.log.end?.tail ?? 0, signal);
     if (facts.isTemporary) return facts;
+    this.#wasReplaced ||= facts.slot === null;
     const isLinked = facts.slot === null && (await server.hasLinkedLog(facts, signal));
     const why = isLinked ? 'its pg_wal is a link to another place' : whyUseless(facts, this.#job);
     await (why === undefined ? tendSlot : releaseSlot)(server, facts, signal);
@@ -175,7 +184,6 @@ export class LogShipper {
     if (!access || clock.nowMs() - this.#times.tidiedMs < tidyMs || isRead(access.log.location))
       return;
     this.#times.tidiedMs = clock.nowMs();
-    await using _ = this.#guardSlot(signal);
     const bases = validOnly(await repository(access.bases).snapshots(signal)).map(describeSnapshot);
     // A clock that is ahead must expire nothing.
     const nowMs = Math.min(clock.wallMs(), this.#job.nowMs);

@@ -92,7 +92,9 @@ export function rangesOf(
 ): readonly LogRange[] {
   return runs
     .map((run) => ({
-      fromMs: Math.ceil(bases.find((base) => isBaseOf(run, base))?.timeMs ?? Infinity),
+      fromMs: Math.ceil(
+        Math.min(...bases.flatMap((base) => (isBaseOf(run, base) ? base.timeMs : []))),
+      ),
       toMs: untilOf(run, known),
     }))
     .filter(({ fromMs, toMs }) => fromMs <= toMs)

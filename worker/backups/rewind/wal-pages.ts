@@ -62,6 +62,12 @@ export function lastPageIn(bytes: Uint8Array, position: number): number | undefi
   return last;
 }
 
+/** True if `later` repeats what a server had written of this page. Zeros and a recycled page were not written yet. */
+export function isStartOfPage(earlier: Uint8Array, later: Uint8Array, position: number): boolean {
+  if (lastPageIn(earlier, position) !== 0) return true;
+  return earlier.every((byte, at) => byte === 0 || byte === later[at]);
+}
+
 export interface Commit {
   /** The position of its record, and the one after it. */
   readonly from: number;

@@ -1,8 +1,13 @@
 // The steps share one server, and run in order. `SHOAL_TEST_POSTGRES` names the directory with another version's programs.
-import { rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
+import {
+  CommitScanner,
+  lsnText,
+  segmentName,
+} from '../../../../worker/backups/rewind/wal-pages.ts';
 import { NativePostgres } from './native-postgres.ts';
 
 let pg: NativePostgres;
@@ -140,4 +145,58 @@ describe('a shipped log', { timeout: 300_000 }, () => {
     });
     expect(await pg.sql('select count(*) from pg_replication_slots')).toBe('0');
   });
+});
+
+test('the scanner finds the commits that pg_waldump finds', async () => {
+  const own = await NativePostgres.start();
+  onTestFinished(() => own.close());
+  await own.sh('pg_ctl stop');
+  await own.startServer('-c max_prepared_transactions=2 -c wal_keep_size=1GB');
+  const position = async () => Number(await own.sql("select pg_current_wal_flush_lsn() - '0/0'"));
+  const segmentBytes = 2 ** 24;
+  await own.sql('create table t (n int)', 'select pg_switch_wal()');
+  const from = Math.floor((await position()) / segmentBytes) * segmentBytes;
+  const insert = 'insert into t values (1)';
+  const loop = (count, body) => `do $$ begin for i in 1..${count} loop ${body}; end loop; end $$`;
+  await own.sql(
+    `begin; ${insert}; prepare transaction 'kept'`,
+    "commit prepared 'kept'",
+    `begin; ${insert}; prepare transaction 'undone'`,
+    "rollback prepared 'undone'",
+    `begin; ${insert}; rollback`,
+    // The ids of its subtransactions make this commit's record longer than two pages.
+    loop(5000, `begin ${insert}; exception when others then null; end`),
+    'select pg_switch_wal()',
+    // Their lengths vary, so that some headers are split between two pages.
+    'set synchronous_commit = off',
+    loop(3000, 'insert into t select generate_series(0, i % 7); commit'),
+    'reset synchronous_commit',
+    // This commit's record has a header for its origin.
+    "select pg_replication_origin_create('other'), pg_replication_origin_session_setup('other')",
+    insert,
+  );
+  const to = await position();
+  const dump = await own.sh(
+    `pg_waldump -p _data/pg_wal -r Transaction -s ${lsnText(from)} -e ${lsnText(to)} | cut -c-200`,
+    { TZ: 'UTC' },
+  );
+  const lines = dump.matchAll(
+    / (\d+), tx.* lsn: 0\/0*(\w+),.*desc: (COMMIT\w*) (?:\d+: )?(\S+ \S+) UTC/g,
+  );
+  const wanted = [...lines].map(([, length, lsn, kind, time]) => ({
+    length: Number(length),
+    kind,
+    commit: [parseInt(lsn, 16), Date.parse(`${time}Z`)],
+  }));
+  expect(wanted.filter(({ kind }) => kind === 'COMMIT_PREPARED')).toHaveLength(1);
+  expect(wanted.filter(({ length }) => length > 16_384)).toHaveLength(1);
+  const scanner = new CommitScanner();
+  const found = [];
+  for (let at = from; at < to; at += segmentBytes) {
+    const name = segmentName({ timeline: 1, segmentBytes }, at);
+    const bytes = await readFile(`${own.data}/pg_wal/${name}`);
+    found.push(...scanner.scan(bytes.subarray(0, to - at), at));
+  }
+  expect(found.length).toBeGreaterThan(3000);
+  expect(found.map((one) => [one.from, one.timeMs])).toEqual(wanted.map(({ commit }) => commit));
 });

@@ -149,7 +149,20 @@ test("the restore of a node's copy waits for its response without a limit", asyn
   const args = { name: 'pg@n2', snapshot: undefined, flags: { yes: true } };
   const { out } = await run((context) => runVolumeRestore({ ...context, api }, args, signal), []);
   expect(out).toContain('Restored volume pg@n2 on n2 from snapshot 4f1c09ab.');
-  expect(limits).toEqual([false, true]);
+  expect(limits).toEqual([true, true]);
+});
+
+test('a restore to a time is refused if the managers ignore the time', async () => {
+  const args = { name: 'pg', snapshot: undefined, flags: { at: '10m ago', yes: true } };
+  const planned = { Node: 'n2', Snapshot: snapshot, Consequences: [] };
+  const { error, bodies } = await run(
+    (context) => runVolumeRestore(context, args, signal),
+    [planned],
+  );
+  expect([error, bodies]).toMatchObject([
+    expect.stringContaining('needs a newer Shoal'),
+    [{ DryRun: true }],
+  ]);
 });
 
 test('snapshots shows the age of each', async () => {
