@@ -991,6 +991,8 @@ export interface CopyActivity {
   readonly totalBytes: number;
   /** A backup waits for another restic's lock. */
   readonly isWaiting: boolean;
+  /** A restore or a removal cancels it. */
+  readonly isBackup: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1002,6 +1004,7 @@ export function newCopyActivity(fields: Partial<CopyActivity> = {}): CopyActivit
     doneBytes: fields.doneBytes ?? 0,
     totalBytes: fields.totalBytes ?? 0,
     isWaiting: fields.isWaiting ?? false,
+    isBackup: fields.isBackup ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1023,10 +1026,11 @@ export function writeCopyActivity(writer: Writer, value: CopyActivity): void {
   if (value.doneBytes !== 0) writer.uint64(16, value.doneBytes, 'CopyActivity.doneBytes');
   if (value.totalBytes !== 0) writer.uint64(24, value.totalBytes, 'CopyActivity.totalBytes');
   if (value.isWaiting) writer.bool(2240, value.isWaiting);
+  if (value.isBackup) writer.bool(7696, value.isBackup);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const copyActivityFields: readonly number[] = [1, 2, 3, 280];
+const copyActivityFields: readonly number[] = [1, 2, 3, 280, 962];
 
 export function readCopyActivity(reader: Reader): CopyActivity {
   const value: Draft<CopyActivity> = {
@@ -1034,6 +1038,7 @@ export function readCopyActivity(reader: Reader): CopyActivity {
     doneBytes: 0,
     totalBytes: 0,
     isWaiting: false,
+    isBackup: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1050,6 +1055,9 @@ export function readCopyActivity(reader: Reader): CopyActivity {
         break;
       case 2240:
         value.isWaiting = reader.bool('isWaiting');
+        break;
+      case 7696:
+        value.isBackup = reader.bool('isBackup');
         break;
       default:
         unknown = reader.skip(tag, copyActivityFields, unknown);

@@ -44,6 +44,7 @@ export class VolumeBackup {
     const stops = job.ofCopy && job.pass === BackupPass.passStopped;
     const options = { activity: 'backing up', preempt: stops };
     return copies.hold(job.name, options, stream.signal, async (hold) => {
+      hold.report({ isBackup: true });
       if (stops) await awaitStop(this.#parts, job.name, hold);
       await using device = job.ofCopy
         ? await copies.host.openDevice?.(job.name, hold.signal)

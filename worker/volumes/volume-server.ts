@@ -143,8 +143,9 @@ export class VolumeServer implements NodeVolumesServer {
     { signal }: ServerCall,
   ): Promise<RemoveVolumeResponse> {
     const { copies } = this.#parts;
-    this.#requireIdle(name);
-    const options = { activity: 'removing', preempt: false };
+    const preempt = copies.activityOf(name)?.isBackup === true && !onlyStale && !onlyPreviewId;
+    if (!preempt) this.#requireIdle(name);
+    const options = { activity: 'removing', preempt };
     return await copies.hold(name, options, signal, async (hold) => {
       const volume = await copies.host.find(name, hold.signal);
       if (volume === undefined && (onlyStale || !isHostPath(name)))

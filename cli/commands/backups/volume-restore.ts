@@ -80,7 +80,7 @@ async function restore(
   const id = shortSnapshot(Snapshot.ID);
   const consequences = [
     ...dataLines(planned, context.clock.wallMs()),
-    ...togetherLine(With.map(({ Name }) => Name)),
+    ...togetherLine(With.filter((one) => one.Snapshot !== Snapshot.ID).map(({ Name }) => Name)),
     ...Consequences,
   ];
   const question = `${flags.to === undefined ? 'Restore' : 'Recover'} volume ${name} on ${Node}?`;

@@ -16,11 +16,13 @@ import { submitChange } from '../../proposer/submit.ts';
 import { snapshotView } from '../volumes/backup-views.ts';
 import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
 import { chooseSet, planMember, type RestoreSet, type SetMember } from './restore-set.ts';
+import { aloneNotes, backupNotes, mistakeNote } from './restore-notes.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import {
   findEnd,
   findMoment,
   momentNotes,
+  refuseRecovered,
   replacesLiveData,
   replayView,
   wantedMs,
@@ -70,10 +72,14 @@ export class RestoreStarter {
     const isCopy = isCopyName(name);
     const target = { name, to, ownNodeId: ownNodeId() };
     const { node } = (isCopy ? planCopyRestore : planRestore)(proposer.view, target);
+    if (to !== '') refuseRecovered(proposer.view, name, node);
     const { set, replays } = await this.#choose(node, { ...request, Name: name }, context.signal);
-    const [{ snapshot }, ...others] = set;
+    const [{ snapshot }] = set;
     const filled = filledByDumps(proposer.view, set);
-    const names = [...new Set([...set.map((one) => one.name), ...filled])];
+    const names = [...new Set([...set.map((one) => one.name), ...filled.keys()])];
+    const ownOf = (one: string): BackupSnapshot | undefined =>
+      set.find((each) => each.name === one)?.snapshot;
+    const sourceOf = (one: string): BackupSnapshot => filled.get(one) ?? ownOf(one) ?? snapshot;
     const plans = names.map((one) => planMember(proposer.view, names, one, node));
     for (const one of set)
       refuseDamagedNewest(proposer.view, { name: one.name, ref }, one.snapshot, one.snapshots);
@@ -81,22 +87,21 @@ export class RestoreStarter {
     const id = request.DryRun || isCopy ? '' : newSetId();
     if (id !== '') {
       await submitChange(this.#parts, context, (view) => {
+        if (to !== '') refuseRecovered(view, name, node);
         const startedAtMs = clusterNowMs(view, wallMs());
         const opsOf = (one: string): readonly Op[] => {
-          const from = filled.includes(one)
-            ? undefined
-            : set.find((each) => each.name === one)?.snapshot;
-          const { timeMs, sizeBytes } = from ?? snapshot;
+          const from = sourceOf(one);
+          const { timeMs, sizeBytes } = from;
           const replay = replays.get(one);
           const atMs = replay?.untilMs ?? timeMs;
           return restoreOps(view, planMember(view, names, one, node), {
             id,
-            snapshot: from?.id ?? '',
+            snapshot: filled.has(one) ? '' : from.id,
             startedAtMs,
             stack: Stack,
             replay,
             missedRuns: runsAfter(view, one, atMs),
-            restored: from && newBackupSuccess({ snapshot: from.id, atMs, sizeBytes }),
+            restored: newBackupSuccess({ snapshot: (ownOf(one) ?? from).id, atMs, sizeBytes }),
           });
         };
         const what = `${names.join(', ')} from snapshot ${snapshot.id.slice(0, 8)}`;
@@ -110,13 +115,17 @@ export class RestoreStarter {
       });
     }
     const replay = replays.get(name) ?? replays.values().next().value;
-    const notes = notesOf(proposer.view, { set, replays }, names, ref);
+    const notes = [
+      ...notesOf(proposer.view, { set, replays }, names, ref),
+      ...(request.Alone && to === '' && !replay?.atMs ? aloneNotes(proposer.view, names) : []),
+      ...(request.DryRun ? await backupNotes(this.#parts, node, names, context.signal) : []),
+    ];
     return {
       Name: name,
       Node: nodeName(node),
       Snapshot: snapshotView(snapshot),
       Replay: replay && replayView(replay),
-      With: others.map((one) => ({ Name: one.name, Snapshot: one.snapshot.id })),
+      With: names.slice(1).map((Name) => ({ Name, Snapshot: sourceOf(Name).id })),
       Consequences: [...new Set([...plans.flatMap((plan) => plan.consequences), ...notes])],
       KeepsReplaced: keepsReplaced(proposer.view, name, node),
       OperationID: id,
@@ -140,7 +149,8 @@ export class RestoreStarter {
     const moment = momentMs
       ? await findMoment(jobParts, { node, name, atMs: momentMs }, signal)
       : undefined;
-    const note = missingBackupNote(view, backedUpRow(view, name), node.id);
+    const note =
+      mistakeNote(view, name, ref) ?? missingBackupNote(view, backedUpRow(view, name), node.id);
     const wanted = { name, ref: moment?.base.id ?? ref, note };
     const [named, ...others] = await chooseSet(view, {
       name,

@@ -34,10 +34,13 @@ export function planCopyRestore(view: StoreView, { name, to }: RestoreTarget): R
   const row = backedUpRow(view, name);
   const own = row ? homeNode(view, row) : nodesNamed(view, name.slice(volume.length + 1))[0];
   const node = to === '' ? own : findNode(view, to);
-  if (!isReporting(node))
+  const recover = `run "shoal volume recover ${shellQuote(name)} --to NODE --from backup"`;
+  if (node === undefined)
     throw refused(
-      `the node for ${name} is not available: run "shoal volume recover ${shellQuote(name)} --to NODE --from backup" with one that is`,
+      `the cluster has no node ${name.slice(volume.length + 1)}: check the name, or, if that node was removed, ${recover}`,
     );
+  if (!isReporting(node))
+    throw refused(`the node for ${name} is not available: ${recover} with one that is`);
   const where = `volume ${volume} on ${nodeName(node)}`;
   const consequences = jobOn(view, volume, node).isDevice
     ? [`The tasks that mount ${where} stop while the files are written, unless the device has any.`]

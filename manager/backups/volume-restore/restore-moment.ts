@@ -7,12 +7,13 @@ import { orUndefined } from '../../../common/run/failures.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { newLogReplay, type LogReplay } from '../../../proto/gen/objects.ts';
 import type { ReplayInfo, RestoreRequest } from '../../../proto/http/volume-backups.ts';
-import { nodeRefOf } from '../../specs/nodes/names.ts';
+import { nodeName, nodeRefOf } from '../../specs/nodes/names.ts';
+import { isPairLost } from '../../standby/rules/lost.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copyOn } from '../../volumes/rules/copies.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { hasVanished } from '../../volumes/rules/vanished.ts';
+import { hasVanished, holdsData } from '../../volumes/rules/vanished.ts';
 import type { NodeJobParts } from '../repository/node-jobs.ts';
 import { readLog } from '../rewind/log-jobs.ts';
 import { relatedVolumes } from '../rules/backup-sets.ts';
@@ -29,6 +30,15 @@ export function replacesLiveData(view: StoreView, name: string, node: NodeRow): 
   const row = volumeRow(view, name);
   return (
     row?.home.nodeId === node.id && !hasVanished(view, row) && copyOn(node, name)?.empty !== true
+  );
+}
+
+/** @throws ShoalError `failedPrecondition` if a recovery has nothing to do, as when another person has run it first */
+export function refuseRecovered(view: StoreView, name: string, node: NodeRow): void {
+  if (!replacesLiveData(view, name, node) || !holdsData(copyOn(node, name))) return;
+  if (isPairLost(view, volumeRow(view, name))) return;
+  throw refused(
+    `volume ${name} is not lost: its home ${nodeName(node)} has its data. To replace that with a backup, run "shoal volume restore ${shellQuote(name)}"`,
   );
 }
 

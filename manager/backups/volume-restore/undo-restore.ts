@@ -1,4 +1,5 @@
 // Brings back the content that a restore has replaced.
+import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
@@ -26,6 +27,7 @@ export async function undoRestore(
   context: RequestContext,
   { Name: name, ID: wanted, DryRun: isDryRun, Alone }: UndoRequest,
 ): Promise<UndoResponse> {
+  if (isCopyName(name)) throw refused(`${name} is a node's copy, whose restore has no undo`);
   checkVolumeName(name);
   const survey = await surveyVolume(parts, { name, measure: isDryRun }, context.signal);
   const { Home, Copies } = survey.volume;

@@ -26,7 +26,11 @@ export function cancelChange(
 ): Change<readonly VolumeRow[]> {
   const row = volumeRow(view, name);
   const operation = activeOperation(volumeRow(view, name));
-  const doing = { move: 'moving', restore: 'being restored', backup: 'in a stopping backup' };
+  const doing = {
+    move: 'moving',
+    restore: 'being restored',
+    backup: 'in a backup that stops its tasks, and no other backup can be cancelled',
+  };
   if (!row || !operation || operationKindOf(operation) !== kind)
     throw refused(`${describeVolume(name)} is not ${doing[kind]}`);
   const volumes = volumesOfOperation(view, operation.id);

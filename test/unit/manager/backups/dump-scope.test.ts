@@ -151,6 +151,40 @@ test('one job loads a dump into all volumes that it replaces, and an undo swaps 
   ]);
 });
 
+test('a dump that fills two volumes names both, and dates both', async () => {
+  const rig = await deployed({ replaces: '/data,/uploads' });
+  await rig.backUp();
+  const { With, Snapshot } = await rig.restore({ Alone: true });
+  expect(With).toEqual([{ Name: 'uploads', Snapshot: Snapshot.ID }]);
+  expect(rig.volume('uploads').operation.restored.atMs).toBe(Date.parse(Snapshot.Time));
+});
+
+test('the plan names the volume that stays, and the backup that is cancelled', async () => {
+  const rig = await deployed({ replaces: 'none' });
+  await rig.backUp();
+  rig.onCall = () => ({ copies: [{ activity: { isBackup: true } }] });
+  expect((await rig.restore({ Alone: true, DryRun: true })).Consequences.slice(-2)).toEqual([
+    'The same task writes to uploads, which stays as it is.',
+    'The running backup is cancelled.',
+  ]);
+});
+
+test('a recovery is refused once the home has the data, but fills an empty volume', async () => {
+  const rig = await deployed({ replaces: 'none' });
+  await rig.backUp();
+  await expect(rig.restore({ To: 'n2' })).rejects.toThrow('run "shoal volume restore data"');
+  await rig.fill('data', { empty: true });
+  expect((await rig.restore({ To: 'n2', Alone: true })).OperationID).not.toBe('');
+});
+
+test.each([
+  [{ Snapshot: 'before-2' }, 'stack rollback --data'],
+  [{ Name: 'db' }, 'one of its volumes (data, uploads)'],
+  [{ Name: 'data@n9' }, 'has no node n9'],
+])('a restore of %j says what was meant', async (fields, text) => {
+  await expect((await deployed({})).restore(fields)).rejects.toThrow(text);
+});
+
 test('a dump fails if the volume of the log has other files', async () => {
   await using wal = await mkdtempDisposable(join(tmpdir(), 'shoal-wal-'));
   const env = [`POSTGRES_INITDB_WALDIR=${wal.path}/pg`];

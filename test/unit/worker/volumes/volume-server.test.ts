@@ -151,6 +151,18 @@ describe('removing', () => {
     expect([rig.host.files('db')?.size, rig.engine.containers().length]).toEqual([1, 2]);
   });
 
+  test('a removal cancels a backup', async () => {
+    await using rig = new Rig();
+    const options = { activity: 'backing up', preempt: false };
+    const backup = rig.copies.hold('db', options, signal, async (hold) => {
+      hold.report({ isBackup: true });
+      await new Promise((resolve) => hold.signal.addEventListener('abort', resolve));
+      return hold.signal.reason.code;
+    });
+    await rig.remove();
+    expect([await backup, rig.host.names()]).toEqual(['cancelled', []]);
+  });
+
   test.for([
     ['no move of this volume has left it', undefined],
     ['no move of this volume has left it', recordOf(incoming, 1, 'other')],
