@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { mkdir, mkdtempDisposable } from 'node:fs/promises';
 import { orUndefined } from '../../common/run/failures.ts';
 import { buffer } from 'node:stream/consumers';
 import { connect } from 'node:tls';
@@ -31,6 +32,8 @@ import {
 import type { ResticRepository } from '../../proto/gen/backups.ts';
 import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 import { describeSnapshot, validOnly } from '../../worker/backups/snapshots.ts';
+import { readLog } from '../../worker/backups/rewind/replay.ts';
+import { hostLogFiles } from '../../worker/backups/platform/log-files.ts';
 import { Restic } from '../../worker/backups/platform/restic.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import {
@@ -136,7 +139,15 @@ export class RestoreLocation {
   }
 
   #reader(storage: BackupStorage, signal: AbortSignal): LocationReader {
-    const { clock } = this.#parts;
+    const { clock, paths } = this.#parts;
+    const logParts: Parameters<typeof readLog>[0] = {
+      logFiles: hostLogFiles,
+      repository: (access) => this.#open(access),
+      scratch: async () => {
+        await mkdir(`${paths.worker}/backup`, { recursive: true, mode: 0o700 });
+        return await mkdtempDisposable(`${paths.worker}/backup/log-`);
+      },
+    };
     return {
       storage,
       clock,
@@ -145,6 +156,7 @@ export class RestoreLocation {
         return all && validOnly(all).map(describeSnapshot);
       },
       read: (access, { id, fileName }) => buffer(this.#open(access).dump(id, fileName, signal)),
+      readLog: (volume, job) => readLog(logParts, this.#open(volume), job, signal),
     };
   }
 

@@ -1051,6 +1051,7 @@ export interface TestRestoreJob {
   /** The volume or host path. Empty if the node is not its home. */
   readonly name: string;
   readonly snapshot: string;
+  readonly replay: ReplayJob | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1060,6 +1061,7 @@ export function newTestRestoreJob(fields: Partial<TestRestoreJob> = {}): TestRes
   const value: TestRestoreJob = {
     name: fields.name ?? '',
     snapshot: fields.snapshot ?? '',
+    replay: fields.replay,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1079,15 +1081,21 @@ export function decodeTestRestoreJob(bytes: Uint8Array): TestRestoreJob {
 export function writeTestRestoreJob(writer: Writer, value: TestRestoreJob): void {
   if (value.name !== '') writer.string(10, value.name);
   if (value.snapshot !== '') writer.string(18, value.snapshot);
+  if (value.replay !== undefined) {
+    const mark = writer.begin(7802);
+    writeReplayJob(writer, value.replay);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const testRestoreJobFields: readonly number[] = [1, 2];
+const testRestoreJobFields: readonly number[] = [1, 2, 975];
 
 export function readTestRestoreJob(reader: Reader): TestRestoreJob {
   const value: Draft<TestRestoreJob> = {
     name: '',
     snapshot: '',
+    replay: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1099,6 +1107,12 @@ export function readTestRestoreJob(reader: Reader): TestRestoreJob {
       case 18:
         value.snapshot = reader.string('snapshot');
         break;
+      case 7802: {
+        const outerEnd = reader.enter('replay');
+        value.replay = readReplayJob(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, testRestoreJobFields, unknown);
     }
@@ -3290,7 +3304,7 @@ export interface BackupResult {
   readonly shipping: LogShipping | undefined;
   /** For `read_log`, in order. */
   readonly ranges: readonly LogRange[];
-  /** For `read_log` with a target, and for a `stage` that has replayed a log. */
+  /** For `read_log` with a target, and for a `stage` or a `test_restore` that has replayed a log. */
   readonly replay: LogReplay | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

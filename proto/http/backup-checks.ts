@@ -1,4 +1,4 @@
-import type { VolumeSnapshot } from './volume-backups.ts';
+import type { ReplayInfo, VolumeSnapshot } from './volume-backups.ts';
 
 export interface VerifyResult {
   readonly Snapshot: VolumeSnapshot;
@@ -8,6 +8,8 @@ export interface VerifyResult {
   readonly Difference?:
     | { readonly Changed: number; readonly Added: number; readonly Removed: number }
     | undefined;
+  /** Present if the node has also replayed the database's log on it. */
+  readonly Replay?: ReplayInfo | undefined;
   /** What is damaged elsewhere in the repository, or empty. */
   readonly Damage: string;
 }

@@ -40,6 +40,8 @@ export interface SetRepositoryResponse {
   /** Present only in the response to the request that generated it. */
   readonly GeneratedPassword?: string | undefined;
   readonly Warnings: readonly string[];
+  /** Names the PostgreSQL services that could have `shoal.backup.rewind`. */
+  readonly RewindHint?: string | undefined;
   /** Absent without a default schedule. */
   readonly Default?: DefaultSchedule | undefined;
 }
@@ -87,6 +89,8 @@ export interface BackupStatus {
         readonly StopReason?: string | undefined;
       }
     | undefined;
+  /** The current unbroken log of a PostgreSQL. Its end may be a minute further. */
+  readonly Log?: RewindRange | undefined;
   /** Why old snapshots and unused data were not removed after the latest backup. */
   readonly NotPruned?: string | undefined;
   /** Set if the latest backup may lack writes that a Redis or Valkey held only in memory. It says why. */

@@ -1,4 +1,9 @@
-import type { BackupPauseInfo, BackupVerification, ReplayInfo } from './volume-backups.ts';
+import type {
+  BackupPauseInfo,
+  BackupVerification,
+  ReplayInfo,
+  RewindRange,
+} from './volume-backups.ts';
 
 /** Times are RFC 3339. */
 export interface ClusterVolume {
@@ -20,6 +25,8 @@ export interface ClusterVolume {
   readonly Operation?: VolumeOperationInfo | undefined;
   /** Of the backups. Absent before their first check. */
   readonly Verification?: BackupVerification | undefined;
+  /** The current unbroken log of a PostgreSQL. Its end may be a minute further. */
+  readonly Log?: RewindRange | undefined;
   /** The latest backup that succeeded. */
   readonly LastBackup?:
     | {

@@ -120,7 +120,7 @@ export class BackupServer implements StreamHandler {
     const log = logReadBy(job);
     using _logReader = log && this.#housekeeper.reading(log.location);
     const result = await (isCheckJob(job)
-      ? runCheckJob(this.#parts, access, job, stream.signal)
+      ? runCheckJob({ ...this.#parts, offline: this.#offline }, access, job, stream.signal)
       : this.#run(access, job, stream));
     if (result === undefined) return;
     const hasStored = ['backUp', 'storeFile'].includes(job.kind) && result.snapshots.length > 0;
@@ -230,7 +230,7 @@ export class BackupServer implements StreamHandler {
 
 function logReadBy(job: NonNullable<BackupJob['job']>): ResticRepository | undefined {
   if (job.kind === 'readLog') return job.value.log;
-  return job.kind === 'stage' ? job.value.replay?.log : undefined;
+  return job.kind === 'stage' || job.kind === 'testRestore' ? job.value.replay?.log : undefined;
 }
 
 async function withService(job: RestoreVolumeJob, stream: ByteStream): Promise<RestoreVolumeJob> {

@@ -14,9 +14,10 @@ import type { LocalCopies } from '../volumes/local-copies.ts';
 import type { RepositoryChecker, Scan } from './check-port.ts';
 import type { BackupPorts, Repository } from './port.ts';
 import { describeSnapshot, findSnapshot, validOnly } from './snapshots.ts';
+import { planReplay, type ReplayParts } from './rewind/replay.ts';
 
-export interface CheckJobParts extends Pick<BackupPorts, 'repository' | 'checker'> {
-  readonly copies: Pick<LocalCopies, 'hold' | 'host'>;
+export interface CheckJobParts extends ReplayParts, Pick<BackupPorts, 'checker'> {
+  readonly copies: Pick<LocalCopies, 'hold' | 'host' | 'remappedRoot'>;
 }
 
 export type CheckJob = Extract<BackupJob['job'], { kind: 'inspect' | 'readData' | 'testRestore' }>;
@@ -53,7 +54,8 @@ export async function runCheckJob(
       name === ''
         ? undefined
         : await unlessCode('failedPrecondition', parts.copies.host.find(name, signal));
-    return newBackupResult({ difference: await checker.testRestore(snapshot, volume, signal) });
+    const log = await planReplay(parts, snapshot, job.value.replay, signal);
+    return newBackupResult(await checker.testRestore(snapshot, volume, signal, log));
   }
   const run = async (hold: { readonly signal: AbortSignal }): Promise<BackupResult> =>
     newBackupResult({ inspection: await inspect(repository, checker, job.value, hold.signal) });

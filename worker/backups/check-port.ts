@@ -1,6 +1,7 @@
 // What the checks of a repository need from the host. Errors are as in `port.ts`.
 import type { HostVolume } from '../../proto/ports/volume-host.ts';
-import type { BackupSnapshot, ReadDataJob, TreeDifference } from '../../proto/gen/backups.ts';
+import type { BackupSnapshot, ReadDataJob, BackupResult } from '../../proto/gen/backups.ts';
+import type { Replay } from './rewind/port.ts';
 
 /** What one `restic check` has found. */
 export interface Scan {
@@ -35,10 +36,11 @@ export interface RepositoryChecker {
     ids: readonly string[],
     signal: AbortSignal,
   ): Promise<ReadonlySet<string> | undefined>;
-  /** Restores into scratch space, and throws unless each file has the snapshot's hashes. Returns how `volume` differs. */
+  /** Restores into scratch space, and throws unless each file has the snapshot's hashes. Finds how `volume` differs, and then runs `log` there. */
   testRestore(
     snapshot: BackupSnapshot,
     volume: HostVolume | undefined,
     signal: AbortSignal,
-  ): Promise<TreeDifference | undefined>;
+    log?: Replay,
+  ): Promise<Pick<BackupResult, 'difference' | 'replay'>>;
 }

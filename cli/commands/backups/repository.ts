@@ -67,14 +67,15 @@ export async function runRepositorySet(
     if (mayGenerate && (signal.aborted || mayBeStored(error))) context.err(unseenPassword);
     throw error;
   });
-  const { Location, GeneratedPassword, Warnings, Default } = response;
+  const { Location, GeneratedPassword, Warnings, Default, RewindHint } = response;
   for (const warning of Warnings) context.err(`WARNING: ${printable(warning)}\n`);
   if (response.ReadOnly !== undefined) {
     context.err(`WARNING: ${printable(response.ReadOnly)}\n`);
     context.out(`The backups at ${printable(Location)} can be read and restored.\n`);
     return;
   }
-  const done = `Backups go to ${printable(Location)}.\n${Default ? renderDefaultSchedule(Default) : ''}`;
+  const hint = RewindHint ? `${printable(RewindHint)}\n` : '';
+  const done = `Backups go to ${printable(Location)}.\n${Default ? renderDefaultSchedule(Default) : ''}${hint}`;
   if (GeneratedPassword === undefined) {
     context.out(done);
     return;

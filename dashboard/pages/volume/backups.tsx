@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
 import { capitalize } from '../../../common/pure/text/phrases.ts';
-import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
+import type { RewindRange, VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
 import { useSession } from '../../api/session.ts';
 import { useRoute } from '../../api/use-live.ts';
 import { useLoaded } from '../../api/use-loaded.ts';
@@ -16,6 +16,7 @@ import { useFirst } from '../../components/use-first.tsx';
 import { Verified } from '../../components/verified.tsx';
 import { bytes } from '../../model/format.ts';
 import { volumePollMs } from '../../model/volumes.ts';
+import { LogRanges } from './log-ranges.tsx';
 
 /** The schedule, the latest result and the snapshots of a volume that has a home. */
 export function BackupsCard({ name }: { readonly name: string }): VNode {
@@ -67,6 +68,7 @@ export function BackupsCard({ name }: { readonly name: string }): VNode {
           <Snapshots
             name={name}
             version={`${status.Last?.Snapshot} ${status.Verification?.Damage}`}
+            log={status.Log}
           />
         </>
       )}
@@ -75,7 +77,15 @@ export function BackupsCard({ name }: { readonly name: string }): VNode {
 }
 
 /** Listing reads the repository, so it happens again only after a backup or a change of the damage. */
-function Snapshots({ name, version }: { readonly name: string; readonly version: string }): VNode {
+function Snapshots({
+  name,
+  version,
+  log,
+}: {
+  readonly name: string;
+  readonly version: string;
+  readonly log: RewindRange | undefined;
+}): VNode {
   const path = `/shoal/volumes/snapshots?${new URLSearchParams({ name })}`;
   const { data, error } = useLoaded(version, (client, signal) =>
     client.get<readonly VolumeSnapshot[]>(path, signal),
@@ -86,6 +96,7 @@ function Snapshots({ name, version }: { readonly name: string; readonly version:
     return <Empty>{data ? 'No snapshots yet.' : 'Reading the repository…'}</Empty>;
   return (
     <>
+      {data?.some(({ Base }) => Base) && <LogRanges name={name} version={version} current={log} />}
       <table class="list">
         <thead>
           <tr>

@@ -31,6 +31,7 @@ import type { Survey, SurveyedVolume } from './survey.ts';
 import { migrationsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import { copyNamesOf } from '../rules/node-copies.ts';
 import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
+import { restoredText } from '../rules/log-reports.ts';
 
 /** A backup of a lower level, which 0.3.0 made, has no file trees. */
 const treeBackupsLevel = 4;
@@ -225,7 +226,7 @@ function stateWarnings({ state, otherClusters }: Survey): readonly string[] {
 
 function volumeWarnings(
   view: StoreView,
-  { row, snapshots, chosen }: SurveyedVolume,
+  { row, snapshots, chosen, log }: SurveyedVolume,
   { localVolumes }: RestoreSetting,
 ): readonly string[] {
   const what = describeVolume(row.id);
@@ -243,6 +244,8 @@ function volumeWarnings(
     chosen.timeMs < known.atMs &&
     !snapshots.some(({ id, formerId }) => [id, formerId].includes(known.snapshot));
   return [
+    log?.replay !== undefined && `${what} comes back from ${restoredText(chosen.id, log.replay)}`,
+    log?.error !== undefined && `the restore of ${what} may fail: ${log.error}`,
     shrunk !== undefined && `${shrunk}; for another one, ${other('SNAPSHOT')}`,
     isLatestGone &&
       `the latest snapshot of ${what}, ${known.snapshot.slice(0, 8)}, is no longer at the location`,
@@ -256,7 +259,7 @@ function volumeWarnings(
       `${what} has a newer snapshot, ${snapshotText(newest)}, from another cluster or from after its data was replaced; to use it, ${other(newest.id.slice(0, 8))}`,
     localVolumes.includes(row.id) &&
       `this machine already has data in ${what}, which the restore does not overwrite; to get the snapshot instead, first run "docker volume rm ${row.id}"`,
-    ...migrationsAfter(view, row.id, chosen.timeMs)
+    ...migrationsAfter(view, row.id, log?.replay?.untilMs ?? chosen.timeMs)
       .map(({ job }) => job.current.spec.name)
       .map(
         (job) =>

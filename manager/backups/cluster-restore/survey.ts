@@ -2,9 +2,22 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError, refuseInput, ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/backups/snapshot-id.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { counted } from '../../../common/pure/text/phrases.ts';
-import type { BackupSnapshot, ResticRepository } from '../../../proto/gen/backups.ts';
-import { newRestoredVolume, Table, type RestoredVolume } from '../../../proto/gen/objects.ts';
+import {
+  newReadLogJob,
+  type BackupResult,
+  type BackupSnapshot,
+  type ReadLogJob,
+  type ResticRepository,
+} from '../../../proto/gen/backups.ts';
+import {
+  newLogReplay,
+  newRestoredVolume,
+  Table,
+  type LogReplay,
+  type RestoredVolume,
+} from '../../../proto/gen/objects.ts';
 import { backupMethod } from '../rules/backup-method.ts';
 import { wholeSnapshots } from '../rules/snapshot-sets.ts';
 import { isRestorable } from '../rules/unrestored.ts';
@@ -14,7 +27,7 @@ import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
 import { slotsBoundTo } from '../../volumes/rules/users.ts';
 import { parseBackup } from '../../store/backup.ts';
 import type { StoreView } from '../../store/view.ts';
-import { clusterRepository, volumeRepository } from '../repository/repositories.ts';
+import { clusterRepository, logRepository, volumeRepository } from '../repository/repositories.ts';
 import { snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { surveyContents, type ContentLocation, type StoredContent } from './contents.ts';
 import { loadBackupState, type BackupState } from './takeover.ts';
@@ -28,6 +41,7 @@ export interface LocationReader extends Omit<ContentLocation, 'list'> {
   readonly list: (repository: ResticRepository) => Promise<readonly BackupSnapshot[] | undefined>;
   /** The only file of a snapshot. */
   readonly read: (repository: ResticRepository, snapshot: BackupSnapshot) => Promise<Uint8Array>;
+  readonly readLog: (volume: ResticRepository, job: ReadLogJob) => Promise<BackupResult>;
 }
 
 interface StoredState {
@@ -43,6 +57,8 @@ export interface SurveyedVolume {
   readonly chosen: BackupSnapshot | undefined;
   /** Why its repository could not be listed, or no text. */
   readonly error: string;
+  /** The end of the log that follows the chosen snapshot, or why that cannot be replayed. */
+  readonly log?: { readonly replay?: LogReplay | undefined; readonly error?: string };
 }
 
 interface ChosenState extends StoredState {
@@ -86,8 +102,28 @@ export async function surveyLocation(
     surveyVolumes(reader, view, view.rows(Table.nodeCopies)),
     surveyContents(view, { ...reader, list }),
   ]);
+  const withLogs = await Array.fromAsync(volumes, (one) => withLog(reader, one));
   signal.throwIfAborted();
-  return { ...stored, volumes, copies, contents };
+  return { ...stored, volumes: withLogs, copies, contents };
+}
+
+async function withLog(reader: LocationReader, volume: SurveyedVolume): Promise<SurveyedVolume> {
+  const { row, chosen } = volume;
+  if (chosen?.base === undefined) return volume;
+  const job = newReadLogJob({
+    log: logRepository(reader.storage, row.id),
+    known: row.backups?.log,
+    target: newLogReplay(),
+    snapshot: chosen.id,
+    command: `shoal volume recover ${shellQuote(row.id)} --to NODE --from backup`,
+  });
+  try {
+    const { replay } = await reader.readLog(volumeRepository(reader.storage, row.id), job);
+    return { ...volume, log: { replay } };
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+    return { ...volume, log: { error: error.message } };
+  }
 }
 
 async function listStates(reader: LocationReader): Promise<readonly BackupSnapshot[]> {

@@ -4,7 +4,7 @@ import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.t
 import { hasIdPrefix } from '../../../common/pure/backups/snapshot-id.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
-import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import type { BackupSnapshot, ReplayJob } from '../../../proto/gen/backups.ts';
 import type { BackupChecks } from '../../../proto/gen/objects.ts';
 import type {
   OutcomeLine,
@@ -34,6 +34,9 @@ import { findSnapshot } from '../volume-restore/restore-plan.ts';
 import { errorWithOutput } from '../rules/command-output.ts';
 import type { ControlParts } from '../../controlapi/control-parts.ts';
 import { oneTarget } from '../rules/node-copies.ts';
+import { replayJob } from '../rewind/log-jobs.ts';
+import { replayView } from '../rules/log-reports.ts';
+import { findMoment, restoreCommand } from '../volume-restore/restore-moment.ts';
 
 const keepAliveMs = 10_000;
 const pollMs = 500;
@@ -108,13 +111,17 @@ export class CheckControl implements BackupCheckApi {
     const snapshot = findSnapshot(all, { name, ref });
     requireIntact(snapshot, result, target);
     const isHome = volumeRow(this.#view, target)?.home.nodeId === node.id;
-    const job = { name: isHome ? target : '', snapshot: snapshot.id };
+    const replay = isLatest ? await this.#replayOf(checks, snapshot, signal) : undefined;
+    const job = { name: isHome ? target : '', snapshot: snapshot.id, replay };
     try {
-      const found = await checks.jobs().run((client) => client.testRestore(job, signal), signal);
+      const { difference: found, replay: replayed } = await checks
+        .jobs()
+        .run((client) => client.testRestore(job, signal), signal);
       return {
         Snapshot: snapshotView(snapshot),
         Node: nodeName(node),
         Difference: found && { Changed: found.changed, Added: found.added, Removed: found.removed },
+        Replay: replayed && replayView(replayed),
         Damage: describeDamage(result),
       };
     } catch (error) {
@@ -122,6 +129,20 @@ export class CheckControl implements BackupCheckApi {
         requireIntact(snapshot, (await checks.readAll({}, signal)) ?? result, target);
       throw error;
     }
+  }
+
+  /** Ships the database's log up to now, and returns the job that replays all of it on the snapshot. */
+  async #replayOf(
+    { target: name, node }: RepositoryChecks,
+    { id, base }: BackupSnapshot,
+    signal: AbortSignal,
+  ): Promise<ReplayJob | undefined> {
+    const row = volumeRow(this.#view, name);
+    if (base === undefined || (row && row.backups?.log === undefined)) return undefined;
+    const command = restoreCommand(this.#view, name, node.id);
+    const query = { node, name, atMs: 0, snapshot: id, command };
+    const { replay } = await findMoment(jobPartsOf(this.#parts), query, signal);
+    return replayJob(this.#view, { name, id: this.#parts.newSetId(), command }, replay);
   }
 
   /** Removes nothing unless the latest backup is intact. */

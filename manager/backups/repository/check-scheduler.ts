@@ -183,7 +183,10 @@ export class CheckScheduler {
       for (const id of [snapshot, extraDump ?? []].flat())
         await checks
           .jobs()
-          .run((client) => client.testRestore({ name, snapshot: id }, signal), signal);
+          .run(
+            (client) => client.testRestore({ name, snapshot: id, replay: undefined }, signal),
+            signal,
+          );
       return result;
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;

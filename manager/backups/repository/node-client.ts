@@ -32,7 +32,6 @@ import {
   type StoreFileJob,
   type StoreImageJob,
   type TestRestoreJob,
-  type TreeDifference,
   type SnapshotPathJob,
 } from '../../../proto/gen/backups.ts';
 import type { CheckpointCopy } from '../../../proto/gen/objects.ts';
@@ -115,8 +114,8 @@ export class NodeBackupClient {
     return (await this.#run({ kind: 'readData', value: job }, signal)).suspectFiles;
   }
 
-  async testRestore(job: TestRestoreJob, signal: AbortSignal): Promise<TreeDifference | undefined> {
-    return (await this.#run({ kind: 'testRestore', value: job }, signal)).difference;
+  async testRestore(job: TestRestoreJob, signal: AbortSignal): Promise<BackupResult> {
+    return await this.#run({ kind: 'testRestore', value: job }, signal);
   }
 
   /** Streams the only file of a snapshot, such as a command's output. */

@@ -1,7 +1,6 @@
 // The jobs of a database's log, as managers send them.
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { RewindRange } from '../../../proto/http/volume-backups.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
@@ -32,6 +31,7 @@ import { jobNodeOf, NodeJobs, requireStorage, type NodeJobParts } from '../repos
 import { logRepository } from '../repository/repositories.ts';
 import { withCommonFormat } from '../rules/old-restic.ts';
 import { knowsLogs, postgresMountOf, rewindTargets, type RewindTarget } from '../rules/rewind.ts';
+import { rangeView } from '../rules/log-reports.ts';
 
 type Image = Pick<LogBase, 'image' | 'isPushed'>;
 
@@ -117,10 +117,7 @@ export async function logRanges(
 ): Promise<readonly RewindRange[]> {
   const limit = { clock: parts.clock, durationMs: limits.backupQueryMs, signal };
   const { ranges } = await withDeadline(limit, (inner) => readLog(parts, { node, name }, inner));
-  return ranges.map(({ fromMs, toMs }) => ({
-    From: formatRfc3339(fromMs),
-    To: formatRfc3339(toMs),
-  }));
+  return ranges.map(rangeView);
 }
 
 /** The node tries the image of the volume's service, and then the one that the base has recorded. */

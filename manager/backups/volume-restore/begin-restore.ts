@@ -24,9 +24,9 @@ import {
   momentNotes,
   refuseRecovered,
   replacesLiveData,
-  replayView,
   wantedMs,
 } from './restore-moment.ts';
+import { replayView } from '../rules/log-reports.ts';
 import { requireRewind } from '../rewind/log-jobs.ts';
 import { jobPartsOf } from '../repository/node-jobs.ts';
 import { dumpNotes, filledByDumps } from './dump-restore.ts';

@@ -2,11 +2,10 @@
 import { refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { parseMoment } from '../../../common/pure/time/moment.ts';
-import { formatRfc3339, optionalTime } from '../../../common/pure/time/rfc3339.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { newLogReplay, type LogReplay } from '../../../proto/gen/objects.ts';
-import type { ReplayInfo, RestoreRequest } from '../../../proto/http/volume-backups.ts';
+import type { RestoreRequest } from '../../../proto/http/volume-backups.ts';
 import { nodeName, nodeRefOf } from '../../specs/nodes/names.ts';
 import { isPairLost } from '../../standby/rules/lost.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -89,11 +88,6 @@ export async function findEnd(
   const end =
     earlier?.series === snapshot.series ? await orUndefined(from(earlier.id), signal) : undefined;
   return end && end.replay.untilMs > snapshot.timeMs ? end : undefined;
-}
-
-export function replayView({ atMs, untilMs, commitMs }: LogReplay): ReplayInfo {
-  const At = atMs === 0 ? 'latest' : formatRfc3339(atMs);
-  return { At, Until: optionalTime(untilMs), LastCommit: optionalTime(commitMs) };
 }
 
 /** Names the stack's volumes that do not go back with the database. */

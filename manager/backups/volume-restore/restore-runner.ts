@@ -162,7 +162,11 @@ function replayedOps({ id, operation }: VolumeRow, name: string, replay: LogRepl
   // The snapshot of another volume is no backup of this one.
   const restored = operation.source
     ? undefined
-    : newBackupSuccess({ ...operation.restored, atMs: replay.untilMs });
+    : newBackupSuccess({
+        ...operation.restored,
+        snapshot: operation.snapshot,
+        atMs: replay.untilMs,
+      });
   return [putOperation(id, { ...operation, replay, restored })];
 }
 

@@ -63,6 +63,7 @@ import { jobPartsOf, listSnapshots, listWhole } from '../repository/node-jobs.ts
 import { copyNamesOf, oneTarget, backedUpRow } from '../rules/node-copies.ts';
 import { trackUnreportedCopies } from './copy-tracker.ts';
 import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
+import { rewindHint, windowView } from '../rules/log-reports.ts';
 
 const passwordBytes = 24;
 
@@ -139,6 +140,7 @@ export class BackupControl implements VolumeBackupApi {
       ReadOnly: whyReadOnly(this.#view),
       GeneratedPassword: isGenerated ? generated : undefined,
       Warnings: [...repositoryWarnings(spec, row?.spec), ...lowered],
+      RewindHint: rewindHint(this.#view),
       Default: defaultScheduleView(this.#view),
     };
   }
@@ -154,6 +156,7 @@ export class BackupControl implements VolumeBackupApi {
     return {
       ...backupStatus(volume.backups, restoredBackup(this.#view, volume)),
       Keep: formatRetention(keep),
+      Log: windowView(this.#view, volume),
       ExtraDump: hasExtraDump || undefined,
       Unread: backupRepository(this.#view)?.spec.skipsReading || undefined,
       Unsaved: mode === 'command' ? undefined : unsavedDataWarning(this.#view, { name, unsaved }),

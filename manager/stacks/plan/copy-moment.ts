@@ -1,11 +1,11 @@
 // The source of a copied database whose log is replayed.
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { newKeptData, type KeptData } from '../../../proto/gen/objects.ts';
 import { jobPartsOf } from '../../backups/repository/node-jobs.ts';
 import { findMoment } from '../../backups/volume-restore/restore-moment.ts';
 import { keptNode } from '../../backups/volumes/kept-data.ts';
 import type { ControlParts } from '../../controlapi/control-parts.ts';
+import { restoredText } from '../../backups/rules/log-reports.ts';
 
 /** What a volume is copied from. Without an id, that is its current data. */
 export interface CopySource extends KeptData {
@@ -27,10 +27,7 @@ export async function replayedSource(
   const wanted = { ...query, name, snapshot, node: keptNode(parts.proposer.view, source) };
   try {
     const { base, replay } = await findMoment(jobPartsOf(parts), wanted, signal);
-    const commit = replay.commitMs
-      ? `whose last commit is that of ${formatRfc3339(replay.commitMs)}`
-      : 'which has no commit since';
-    const text = `snapshot ${base.id.slice(0, 8)} and its log up to ${formatRfc3339(replay.untilMs)}, ${commit}`;
+    const text = restoredText(base.id, replay);
     return { ...newKeptData({ name, nodeId, snapshot: base.id, replay }), text };
   } catch (error) {
     if (!isShoalError(error, 'failedPrecondition')) throw error;

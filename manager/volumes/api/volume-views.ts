@@ -1,4 +1,3 @@
-import { replayView } from '../../backups/volume-restore/restore-moment.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { replacedAtMs } from '../../../common/pure/backups/replaced-content.ts';
 import { optionalTime, formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
@@ -45,6 +44,7 @@ import { awaitedByVolume } from '../placement/turn.ts';
 import { operationKindOf } from '../rules/changes.ts';
 import { copiedBy } from '../../backups/rules/node-copies.ts';
 import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
+import { replayView, windowView } from '../../backups/rules/log-reports.ts';
 
 const conversionNames: Readonly<Record<Conversion, VolumeOperationInfo['Conversion']>> = {
   [Conversion.conversionNone]: undefined,
@@ -167,6 +167,7 @@ function volumeView(
     Size: isMeasured ? sizes.reduce((sum, size) => sum + size) : undefined,
     Copies,
     Operation: row?.operation && operationView(view, row, row.operation),
+    Log: windowView(view, row),
     LastBackup: Last && { ...Last, Unavailable: lostBackup(view, row)?.place },
     Verification,
   };

@@ -16,6 +16,7 @@ import { isLatestDamaged } from '../../backups/rules/backup-checks.ts';
 import { restoredBackup, successAtLocation } from '../../backups/rules/backup-coverage.ts';
 import { backupRepository } from '../../backups/rules/backups.ts';
 import { lostBackupNote } from '../../backups/rules/lost-backup.ts';
+import { logWindow } from '../../backups/rules/log-reports.ts';
 
 /** Names a node that could become the volume's home, if possible one that the constraints of its services allow. */
 export function spareNode(view: StoreView, row: VolumeRow): string {
@@ -77,7 +78,10 @@ export function recoveries(view: StoreView, row: VolumeRow): readonly Recovery[]
   const backup = {
     command: recoverCommand(view, row, spareNode(view, row), 'backup'),
     source: 'the backup',
-    dataMs: (successAtLocation(view, row.backups) ?? restoredBackup(view, row))?.atMs ?? 0,
+    dataMs: Math.max(
+      (successAtLocation(view, row.backups) ?? restoredBackup(view, row))?.atMs ?? 0,
+      logWindow(view, row)?.toMs ?? 0,
+    ),
   };
   const stale = (isHostPath(row.id) ? [] : copiesOf(view, row.id))
     .filter(

@@ -60,6 +60,8 @@ export class RestoreRig extends ReleasesRig {
     wallMs: () => this.fixture.wallMs,
   };
   readonly #blank = this.view.node('n1').status.description;
+  /** Answers for a volume whose snapshot is a base. */
+  readLog = async () => ({});
 
   constructor() {
     super();
@@ -240,7 +242,8 @@ export class RestoreRig extends ReleasesRig {
       if (found instanceof Error) throw found;
       return found;
     };
-    const reader = { storage, clock: this.#time, list, read: async (_, one) => one.bytes };
+    const { readLog } = this;
+    const reader = { storage, clock: this.#time, list, readLog, read: async (_, one) => one.bytes };
     const defaults = {
       nodes: 1,
       rehearse: false,

@@ -6,7 +6,12 @@ import { textOf } from '../../../common/platform/engine/parse.ts';
 import { startProgram } from '../../../common/platform/programs.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import type { BackupSnapshot, ReadDataJob, TreeDifference } from '../../../proto/gen/backups.ts';
+import type {
+  BackupSnapshot,
+  ReadDataJob,
+  BackupResult,
+  TreeDifference,
+} from '../../../proto/gen/backups.ts';
 import type { RepositoryChecker, Scan } from '../check-port.ts';
 import { isHostPath } from '../../volumes/users.ts';
 import { explained } from '../../volumes/platform/file-errors.ts';
@@ -16,6 +21,7 @@ import { parseLine } from './restic-output.ts';
 import { restoredBytes, restoreSnapshot } from './restic-restore.ts';
 import { unreadable, type Outcome, type ResticRunner } from './restic-runner.ts';
 import type { ScratchSpace } from './scratch-space.ts';
+import type { Replay } from '../rewind/port.ts';
 
 /** Keeps a command line well below the kernel's limit. */
 const idsPerCommand = 5000;
@@ -164,14 +170,19 @@ export class ResticChecker implements RepositoryChecker {
     { id, sizeBytes, fileName }: BackupSnapshot,
     volume: HostVolume | undefined,
     signal: AbortSignal,
-  ): Promise<TreeDifference | undefined> {
+    log?: Replay,
+  ): Promise<Pick<BackupResult, 'difference' | 'replay'>> {
     // The disk of the volumes is the one that a real restore needs. The parent of a host path is the user's, and a pair has a fixed size.
     const parent =
       volume && !isHostPath(volume.name) && volume.pairId === undefined
         ? dirname(volume.directory)
         : undefined;
     const neededBytes = await restoredBytes(this.#runner, { id, sizeBytes }, signal);
-    await using scratch = await this.#parts.scratch.take(signal, neededBytes, parent);
+    await using scratch = await this.#parts.scratch.take(
+      signal,
+      neededBytes + (log?.sizeBytes ?? 0),
+      parent,
+    );
     const target = join(scratch.path, 'files');
     const cache = join(scratch.path, 'cache');
     await restoreSnapshot(
@@ -179,13 +190,15 @@ export class ResticChecker implements RepositoryChecker {
       { id, target, flags: ['--verify', '--cache-dir', cache] },
       signal,
     );
-    if (volume === undefined || fileName !== '') return undefined;
     const [top] = await explained(
       'read the restored files',
       readdir(target, { withFileTypes: true }),
     );
-    if (top?.isDirectory() !== true) return undefined;
-    return await treeDifference(join(target, top.name), volume.directory, signal);
+    const difference =
+      volume && fileName === '' && top?.isDirectory()
+        ? await treeDifference(join(target, top.name), volume.directory, signal)
+        : undefined;
+    return { difference, replay: await log?.run(target, signal) };
   }
 
   /** The full ids of those `files` that the storage lists as this kind. */

@@ -1,5 +1,6 @@
 // The file operations of a database's log. Every method throws `ShoalError`s with a message for users.
 import type { RemappedRoot } from '../../../common/pure/volumes/id-mapping.ts';
+import type { LogReplay } from '../../../proto/gen/objects.ts';
 
 export interface DataDirectory {
   readonly path: string;
@@ -23,4 +24,11 @@ export interface LogFiles {
   give(directory: string, owner: RemappedRoot): Promise<void>;
   /** The data directories of PostgreSQL in the only entry of `target`. It follows no link. */
   dataDirectories(target: string, signal: AbortSignal): Promise<readonly DataDirectory[]>;
+}
+
+/** A replay whose log is known to be complete. */
+export interface Replay {
+  readonly sizeBytes: number;
+  /** @param target holds the restored base as its only entry */
+  run(target: string, signal: AbortSignal): Promise<LogReplay>;
 }

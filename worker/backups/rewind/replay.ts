@@ -20,7 +20,7 @@ import type { LocalCopies } from '../../volumes/local-copies.ts';
 import type { OfflineContainers } from '../offline-containers.ts';
 import type { BackupPorts, Repository } from '../port.ts';
 import { describeSnapshot, validOnly } from '../snapshots.ts';
-import type { DataDirectory } from './port.ts';
+import type { DataDirectory, Replay } from './port.ts';
 import { Segments } from './segments.ts';
 import { rangesOf, runsOf, spansIn, untilOf, type Run, type StoredSpan } from './spans.ts';
 import { baseFor, brokenLog, pathFrom, type LogPath } from './stored-log.ts';
@@ -77,13 +77,6 @@ export async function readLog(
     untilMs: atMs || Math.max(path.untilMs, untilOf(path.spans, known)),
   });
   return newBackupResult({ ranges, snapshots: [base], replay });
-}
-
-/** A replay whose log is known to be complete. */
-export interface Replay {
-  readonly sizeBytes: number;
-  /** @param target holds the restored base as its only entry */
-  run(target: string, signal: AbortSignal): Promise<LogReplay>;
 }
 
 /** Undefined if the snapshot is no base. */

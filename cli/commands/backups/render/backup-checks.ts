@@ -1,20 +1,27 @@
 import { humanBytes } from '../../../../common/pure/text/byte-size.ts';
 import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import type { VerifyResult } from '../../../../proto/http/backup-checks.ts';
-import type { BackupStatus } from '../../../../proto/http/volume-backups.ts';
+import type { BackupStatus, ReplayInfo } from '../../../../proto/http/volume-backups.ts';
 import { printableLines } from '../../../render/text.ts';
 import { shortSnapshot, timeWithAge } from './volume-backups.ts';
 
 /** The text of `volume verify`. */
 export function renderVerified(
-  { Snapshot, Node, Difference }: VerifyResult,
+  { Snapshot, Node, Difference, Replay }: VerifyResult,
   nowMs: number,
 ): string {
   const lines = [
     `Snapshot ${shortSnapshot(Snapshot.ID)} from ${timeWithAge(Snapshot.Time, nowMs)} is intact: ${Node} restored ${humanBytes(Snapshot.Size)}, and all of it matches the snapshot's hashes.`,
     ...(Snapshot.Content === 'files' ? [differenceText(Difference)] : []),
+    ...(Replay ? [replayText(Replay)] : []),
   ];
   return printableLines(lines);
+}
+
+function replayText({ Until, LastCommit }: ReplayInfo): string {
+  return LastCommit === undefined
+    ? `The database's log is intact up to ${Until}, and has no commit since the snapshot.`
+    : `The database's log is intact up to ${Until}: it was replayed up to the commit of ${LastCommit}.`;
 }
 
 function differenceText(difference: VerifyResult['Difference']): string {

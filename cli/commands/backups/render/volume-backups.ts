@@ -75,11 +75,16 @@ export function replayedText(replay: ReplayInfo | undefined): string {
   return `, and its log up to ${replay.LastCommit ? `the commit of ${replay.LastCommit}` : replay.Until}`;
 }
 
-/** The times to which a database can be restored. Each start is rounded up to a whole second. */
+/** The times to which a database can be restored. */
 export function renderRanges(ranges: readonly RewindRange[], nowMs: number): string {
-  const lines = ranges.flatMap(({ From, To }, index) => [
+  const lines = ranges.flatMap((range, index) => [
     ...(index === 0 ? [] : ['  (a gap)']),
-    `  from ${formatRfc3339(Math.ceil((parseRfc3339(From) ?? 0) / 1000) * 1000)} to ${timeWithAge(To, nowMs)}`,
+    `  ${rangeText(range, nowMs)}`,
   ]);
   return lines.length === 0 ? '' : `\nWith --at, you can restore any moment\n${lines.join('\n')}\n`;
+}
+
+/** The start is rounded up to a whole second. */
+export function rangeText({ From, To }: RewindRange, nowMs: number): string {
+  return `from ${formatRfc3339(Math.ceil((parseRfc3339(From) ?? 0) / 1000) * 1000)} to ${timeWithAge(To, nowMs)}`;
 }

@@ -15,7 +15,7 @@ import { humanAgo } from '../../../render/age.ts';
 import { isPlainTable, renderList } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';
 import { printable } from '../../../render/text.ts';
-import { verifiedText } from '../../backups/render/volume-backups.ts';
+import { rangeText, verifiedText } from '../../backups/render/volume-backups.ts';
 import { withBytes } from '../../../../common/pure/text/progress-text.ts';
 
 /** Copies that `volume ls` names; it counts the others. */
@@ -75,6 +75,7 @@ export function renderVolume(volume: ClusterVolume, nowMs: number): string {
     ['Size', sizeText(volume.Size)],
     ['Last backup', lastBackupText(volume, nowMs)],
     ...(pause === undefined ? [] : [['Last pause', pause.Text] as const]),
+    ...(volume.Log === undefined ? [] : [['Restorable', rangeText(volume.Log, nowMs)] as const]),
     ['Verified', verifiedText(volume.LastBackup, volume.Verification, nowMs)],
     ['Operation', latestOperationText(volume, nowMs)],
   ] as const;

@@ -35,6 +35,7 @@ import {
   describeContent,
   holdersOfContent,
 } from '../../cluster/rules/contents.ts';
+import { restoredText } from '../../rules/log-reports.ts';
 
 export interface RestoreScope {
   readonly view: StoreView;
@@ -134,7 +135,7 @@ export function volumeVerdict(view: StoreView, entry: RestoredVolume): StepStatu
   if (entry.isLoaded || (isRestored && (entry.isDump || operation.snapshot === '')))
     return done(`loaded on ${home} from its dump`);
   if (isRestored)
-    return done(`restored on ${home} from snapshot ${operation.snapshot.slice(0, 8)}`);
+    return done(`restored on ${home} from ${restoredText(operation.snapshot, operation.replay)}`);
   if (entry.wasEmpty) return done(`had no data, and is now on ${home}`);
   const instead = isRestorable(entry)
     ? `, not the backup; if that copy is older, run "shoal volume restore ${shellQuote(row.id)}"`

@@ -16,6 +16,8 @@ import { newLogReplay, newLogState } from '../../../../proto/gen/objects.ts';
 import { newContainerSpec, newTaskSpec } from '../../../../proto/gen/specs.ts';
 import { hostLogFiles } from '../../../../worker/backups/platform/log-files.ts';
 import { Restic } from '../../../../worker/backups/platform/restic.ts';
+import { ResticChecker } from '../../../../worker/backups/platform/restic-checker.ts';
+import { ResticRunner } from '../../../../worker/backups/platform/restic-runner.ts';
 import { ScratchSpace } from '../../../../worker/backups/platform/scratch-space.ts';
 import { planReplay, readLog } from '../../../../worker/backups/rewind/replay.ts';
 import { LogShippers } from '../../../../worker/backups/rewind/shippers.ts';
@@ -116,13 +118,33 @@ export class NativePostgres {
     return readLog(this.parts, volume, jobs.newReadLogJob(job), this.signal);
   }
 
-  /** Restores a copy, and returns what the query prints there. */
-  async queryAt(atMs: number, query: string, snapshot = ''): Promise<string> {
+  async #replay(atMs: number, snapshot: string) {
     const { snapshots, replay: target } = await this.plan(atMs, snapshot);
     const spec = newTaskSpec({ container: newContainerSpec({ image: 'postgres' }) });
     const services = [jobs.newOfflineService({ assignment: newAssignment({ spec }) })];
     const job = { log: this.access('log'), target, services, command: 'restore' };
-    const replay = await planReplay(this.parts, snapshots[0], job, this.signal);
+    return { snapshots, replay: await planReplay(this.parts, snapshots[0], job, this.signal) };
+  }
+
+  /** Replays in the scratch space of `volume verify`, which a container would get as a mount. */
+  async verify(atMs: number) {
+    const { snapshots, replay } = await this.#replay(atMs, '');
+    const runner = new ResticRunner(this.access('volume'), { cacheDirectory: this.root });
+    const scratch = new ScratchSpace(join(this.root, 'checks'), diskOwner());
+    const log = {
+      ...replay,
+      run: async (target, signal) => {
+        await run('chmod', ['755', target, `${target}/..`, `${target}/../..`]);
+        return await replay.run(target, signal);
+      },
+    };
+    const checker = new ResticChecker(runner, { scratch, corruptDirectory: this.root });
+    return await checker.testRestore(snapshots[0], undefined, this.signal, log);
+  }
+
+  /** Restores a copy, and returns what the query prints there. */
+  async queryAt(atMs: number, query: string, snapshot = ''): Promise<string> {
+    const { snapshots, replay } = await this.#replay(atMs, snapshot);
     const copy = join(this.root, 'restored');
     await rm(copy, { recursive: true, force: true });
     await mkdir(copy);

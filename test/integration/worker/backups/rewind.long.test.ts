@@ -52,6 +52,15 @@ describe('a shipped log', { timeout: 300_000 }, () => {
     expect(await pg.queryAt(times.last, rows)).toBe('2 3 4');
   });
 
+  test('is replayed by a test restore, which names the last commit', async () => {
+    await pg.backUp();
+    const beforeMs = await after('select');
+    const atMs = await after('create table verified ()');
+    await pg.ship();
+    const { commitMs } = (await pg.verify(atMs)).replay;
+    expect([commitMs >= beforeMs, commitMs <= atMs]).toEqual([true, true]);
+  });
+
   test('refuses a time outside its range with the nearest that works', async () => {
     await expect(pg.plan(times.early)).rejects.toThrow(/outside.*nearest that can be restored: 2/);
     await expect(pg.plan(Date.now() + 60_000)).rejects.toThrow('outside');
