@@ -22,18 +22,20 @@ export interface Container {
 /** The loader of each image, by its name in the registry. */
 type Images = Readonly<Record<string, (socketPath: string, reference: string) => Promise<void>>>;
 
-/** Three managers and any workers, each with its own `/srv`, and a registry with images of real programs. */
+/** Managers (three by default) and any workers, each with its own `/srv`, and a registry with images of real programs. */
 export class Cluster {
   bed!: Testbed;
   swarm!: Swarm;
 
   /** Registers hooks that start the hosts, on `release` if it is given, and remove them. The fields are unset until then. */
-  constructor(images: Images, release?: Release, { workers = 0 } = {}) {
+  constructor(images: Images, release?: Release, { managers = 3, workers = 0 } = {}) {
     const started = new AsyncDisposableStack();
     beforeAll(async () => {
-      this.bed = started.use(await Testbed.start({ hosts: 3 + workers, withDaemons: false }));
+      this.bed = started.use(
+        await Testbed.start({ hosts: managers + workers, withDaemons: false }),
+      );
       await this.pushImages(images);
-      await this.#form(release);
+      await this.#form(release, managers);
     });
     afterAll(() => started.disposeAsync());
   }
@@ -126,7 +128,7 @@ export class Cluster {
     ];
   }
 
-  async #form(release: Release | undefined): Promise<void> {
+  async #form(release: Release | undefined, managers: number): Promise<void> {
     if (release !== undefined) {
       await mkdir(this.path('release'));
       unpackRelease(release, this.path('release'));
@@ -143,8 +145,8 @@ export class Cluster {
     // An earlier release runs from its sources, which load slowly on a busy machine.
     this.swarm = await Swarm.form(
       shoalSwarm,
-      hosts.slice(0, 3),
-      hosts.slice(3),
+      hosts.slice(0, managers),
+      hosts.slice(managers),
       release !== undefined,
     );
   }
