@@ -172,10 +172,10 @@ function recoveryConsequences(
     lines.push(
       `The stale copy on ${to} is replaced.${keepsReplaced(view, name, node) ? ` ${keptText}` : ''}`,
     );
-  if (isGone) lines.push('Everything written since the snapshot is lost.');
+  if (isGone) lines.push('Everything written since then is lost.');
   else if (row.home.nodeId !== '') {
     lines.push(
-      `Everything written since the snapshot is lost, unless ${from} returns. Its copy is then kept as diverged.`,
+      `Everything written since then is lost, unless ${from} returns. Its copy is then kept as diverged.`,
       ...(isReporting(homeNode(view, row)) ? [] : [keepOffText(from)]),
     );
   }

@@ -73,7 +73,7 @@ export async function readLog(
     ...base.base,
     atMs,
     position: path.spans.at(-1)?.to ?? 0,
-    commitMs: last?.timeMs ?? 0,
+    commitMs: commitMsSince(base, last),
     untilMs: atMs || Math.max(path.untilMs, untilOf(path.spans, known)),
   });
   return newBackupResult({ ranges, snapshots: [base], replay });
@@ -94,9 +94,14 @@ export async function planReplay(
   const run = async (target: string, signal: AbortSignal): Promise<LogReplay> => {
     const last = await replay(parts, { job, log, path, target }, signal);
     const untilMs = Math.max(wanted.untilMs, path.untilMs);
-    return { ...wanted, commitMs: last?.timeMs ?? 0, untilMs };
+    return { ...wanted, commitMs: commitMsSince(base, last), untilMs };
   };
   return { sizeBytes: bytesOf(path.spans), run };
+}
+
+/** A base may be newer than the stored log, so an earlier commit need not be the last one that it has. */
+function commitMsSince(base: BackupSnapshot, last: Commit | undefined): number {
+  return last && last.timeMs >= base.timeMs ? last.timeMs : 0;
 }
 
 function bytesOf(spans: Run): number {

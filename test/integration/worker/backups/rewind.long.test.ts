@@ -126,6 +126,17 @@ describe('a shipped log', { timeout: 300_000 }, () => {
     await pg.ship();
   });
 
+  test('names no last commit while the base is newer than the stored log', async () => {
+    await pg.sql('create table before_base ()');
+    await pg.backUp();
+    const { id } = (await pg.parts.repository(pg.access('volume')).snapshots(pg.signal)).at(-1);
+    expect((await pg.plan(0, id)).replay.commitMs).toBe(0);
+    const beforeMs = await after('select');
+    await pg.sql('create table after_base ()');
+    await pg.ship();
+    expect((await pg.plan(0, id)).replay.commitMs).toBeGreaterThan(beforeMs);
+  });
+
   test("limits its slot, but not the user's, and leaves nothing when it ends", async () => {
     const limit = async () => {
       await sleep(200);
