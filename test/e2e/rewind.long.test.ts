@@ -28,7 +28,7 @@ beforeAll(async () => {
 });
 afterAll(() => started.disposeAsync());
 
-describe('backup.rewind', { timeout: 900_000 }, () => {
+describe('backup.rewind', { timeout: 1_200_000 }, () => {
   addKeyStep(cluster, shops);
   storyStep(shops);
   momentSteps(cluster, shops);

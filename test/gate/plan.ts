@@ -62,7 +62,7 @@ export const lists = {
   /** These may take two hours instead of 30 minutes. */
   slow: [
     'e2e/{cluster-features,site-deploys,project-data,upgrade}',
-    'e2e/{servers*,standby*,public-networks,slow-hosts,small-disks,stack-operations,tutorial,lost-managers}.long',
+    'e2e/{servers*,standby*,public-networks,slow-hosts,small-disks,stack-operations,tutorial,lost-managers,rewind}.long',
   ],
 };
 

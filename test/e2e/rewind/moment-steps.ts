@@ -6,15 +6,18 @@ import type { Cluster } from '../lib/project-cluster.ts';
 import { inEach, type Order, type Shop } from './shop.ts';
 
 function momentAmong(orders: readonly Order[]): number {
-  return randomInt(orders[0].afterMs, orders.at(-1)!.beforeMs);
+  return randomInt(orders[0].afterMs, orders.at(-1).beforeMs);
 }
 
-async function restore(shop: Shop, atMs: number): Promise<void> {
+/** @returns when the command ended */
+async function restore(shop: Shop, atMs: number): Promise<number> {
   const at = new Date(atMs).toISOString();
   expect(await shop.shoal(`volume restore ${shop.volume} --at ${at} --yes`)).toMatch(
     /^Restored volume .* and its log up to /m,
   );
+  const restoredMs = Date.now();
   await shop.expectOrdersUpTo(atMs);
+  return restoredMs;
 }
 
 export function momentSteps(cluster: Cluster, shops: readonly Shop[]): void {
@@ -36,15 +39,16 @@ export function momentSteps(cluster: Cluster, shops: readonly Shop[]): void {
         await sleep(15_000);
       });
       await restore(shop, momentAmong(first));
-      const undoneMs = Date.now();
       await shop.shoal(`volume restore ${shop.volume} --undo --yes`);
+      const undoneMs = Date.now();
       await shop.expectOrdersUpTo(Date.now());
 
       await shop.untilRestorable(undoneMs);
       const second = await shop.takeOrders(() => sleep(10_000));
-      for (let turn = 1; turn < 10; turn += 1)
+      for (let turn = 1; turn < 9; turn += 1)
         await restore(shop, momentAmong(turn % 3 === 0 ? second : first));
-      await shop.shoal(`volume snapshots ${shop.volume}`);
+      await shop.untilRestorable(await restore(shop, momentAmong(second)));
+      expect(await shop.shoal(`volume snapshots ${shop.volume}`)).toContain('(a gap)');
     });
   });
 }

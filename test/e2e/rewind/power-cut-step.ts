@@ -32,7 +32,7 @@ export function powerCutStep(cluster: Cluster, shops: readonly Shop[]): void {
       expect(lossMs).toBeLessThanOrEqual(lossMaxMs);
 
       const stored = await shop.storedIds();
-      const last = shop.orders.find(({ id }) => id === stored.at(-1))!;
+      const last = shop.orders.find(({ id }) => id === stored.at(-1));
       expect(commitMs).toBeGreaterThanOrEqual(last.beforeMs);
       await shop.expectOrdersUpTo(commitMs);
     });

@@ -77,8 +77,9 @@ export class Shop {
     await vi.waitFor(
       async () => {
         const { text } = await this.#cluster.bed.host(1).api('GET', path);
+        expect(text).toContain('"From"');
         const ranges: readonly RewindRange[] = JSON.parse(text);
-        expect(Date.parse(ranges.at?.(-1)?.From ?? ''), text).toBeGreaterThan(afterMs);
+        expect(Date.parse(ranges.at(-1).From)).toBeGreaterThan(afterMs);
       },
       { timeout: 180_000, interval: 8000 },
     );
