@@ -2523,7 +2523,7 @@ export interface DumpLoading {
   /** The names of the volumes to fill, by their path in the container. */
   readonly paths: ReadonlyMap<string, string>;
   /** The other volumes of `paths`, which the same job stages. */
-  readonly companions: readonly RestoreVolumeJob[];
+  readonly companions: readonly CompanionVolume[];
   /** The dump is that of `pg_dumpall`. */
   readonly hasAllRoles: boolean;
   readonly skipsInitScripts: boolean;
@@ -2566,7 +2566,7 @@ export function writeDumpLoading(writer: Writer, value: DumpLoading): void {
   writer.stringMap(26, value.paths);
   for (const item of value.companions) {
     const mark = writer.begin(34);
-    writeRestoreVolumeJob(writer, item);
+    writeCompanionVolume(writer, item);
     writer.finish(mark);
   }
   if (value.hasAllRoles) writer.bool(40, value.hasAllRoles);
@@ -2603,7 +2603,7 @@ export function readDumpLoading(reader: Reader): DumpLoading {
         break;
       case 34: {
         const outerEnd = reader.enter('companions');
-        value.companions = reader.added('companions', value.companions, readRestoreVolumeJob(reader));
+        value.companions = reader.added('companions', value.companions, readCompanionVolume(reader));
         reader.leave(outerEnd);
         break;
       }
@@ -2615,6 +2615,108 @@ export function readDumpLoading(reader: Reader): DumpLoading {
         break;
       default:
         unknown = reader.skip(tag, dumpLoadingFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** As in `RestoreVolumeJob`. */
+export interface CompanionVolume {
+  readonly name: string;
+  readonly lineage: string;
+  readonly generation: number;
+  readonly operationId: string;
+  readonly recover: boolean;
+  readonly labels: ReadonlyMap<string, string>;
+  readonly pairId: string;
+  readonly keepAs: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CompanionVolume of `fields`, with defaults for the rest. */
+export function newCompanionVolume(fields: Partial<CompanionVolume> = {}): CompanionVolume {
+  const value: CompanionVolume = {
+    name: fields.name ?? '',
+    lineage: fields.lineage ?? '',
+    generation: fields.generation ?? 0,
+    operationId: fields.operationId ?? '',
+    recover: fields.recover ?? false,
+    labels: fields.labels ?? noEntries,
+    pairId: fields.pairId ?? '',
+    keepAs: fields.keepAs ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCompanionVolume(value: CompanionVolume): Uint8Array {
+  const writer = new Writer();
+  writeCompanionVolume(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCompanionVolume(bytes: Uint8Array): CompanionVolume {
+  return readCompanionVolume(new Reader(bytes, 'CompanionVolume'));
+}
+
+export function writeCompanionVolume(writer: Writer, value: CompanionVolume): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.lineage !== '') writer.string(18, value.lineage);
+  if (value.generation !== 0) writer.uint64(24, value.generation, 'CompanionVolume.generation');
+  if (value.operationId !== '') writer.string(34, value.operationId);
+  if (value.recover) writer.bool(40, value.recover);
+  writer.stringMap(50, value.labels);
+  if (value.pairId !== '') writer.string(58, value.pairId);
+  if (value.keepAs !== '') writer.string(66, value.keepAs);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const companionVolumeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+
+export function readCompanionVolume(reader: Reader): CompanionVolume {
+  const value: Draft<CompanionVolume> = {
+    name: '',
+    lineage: '',
+    generation: 0,
+    operationId: '',
+    recover: false,
+    labels: noEntries,
+    pairId: '',
+    keepAs: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.lineage = reader.string('lineage');
+        break;
+      case 24:
+        value.generation = reader.uint64('generation');
+        break;
+      case 34:
+        value.operationId = reader.string('operationId');
+        break;
+      case 40:
+        value.recover = reader.bool('recover');
+        break;
+      case 50:
+        value.labels = reader.stringEntry('labels', value.labels);
+        break;
+      case 58:
+        value.pairId = reader.string('pairId');
+        break;
+      case 66:
+        value.keepAs = reader.string('keepAs');
+        break;
+      default:
+        unknown = reader.skip(tag, companionVolumeFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

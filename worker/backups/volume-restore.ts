@@ -3,6 +3,7 @@ import type { HostVolume } from '../../proto/ports/volume-host.ts';
 import { isShoalError, lastingRefusal, refused, ShoalError } from '../../common/pure/errors.ts';
 import {
   newBackupResult,
+  newRestoreVolumeJob,
   type BackupResult,
   type BackupSnapshot,
   type DumpLoading,
@@ -267,7 +268,7 @@ export class VolumeRestore {
           refuseEmpty(repository.dump(snapshot.id, snapshot.fileName, inner), hold);
         await loadDump(this.#parts, { load, directories, read }, hold.signal);
       });
-    await stageAll(job, load.companions, signal);
+    await stageAll(job, load.companions.map(newRestoreVolumeJob), signal);
   }
 
   /** Does nothing if the operation has staged the volume already. */

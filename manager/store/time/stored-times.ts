@@ -26,8 +26,8 @@ export const timeKinds: ReadonlyMap<string, TimeKind> = new Map(
   ),
 );
 
-/** The times in these messages come from a node's own clock. */
-const nodeReports: ReadonlySet<string> = new Set(['description', 'restart']);
+/** The times in these messages come from a node's own clock, or name a moment in a database's log. */
+const nodeReports: ReadonlySet<string> = new Set(['description', 'restart', 'log', 'replay']);
 
 export type TimeMap = (timeMs: number, kind: TimeKind) => number;
 

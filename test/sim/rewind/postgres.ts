@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 
 const pageBytes = 8192;
-export const segmentBytes = 2 ** 20;
+const segmentBytes = 2 ** 20;
 export const diskBytes = 24 * segmentBytes;
 const epochMs = 946_684_800_000;
 const managers = { xlog: 0, transaction: 1, heap: 10 };

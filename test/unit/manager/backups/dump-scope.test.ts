@@ -210,7 +210,7 @@ test.each(['data', 'uploads'])(
     const { Consequences } = await rig.restore({ Name: name });
     expect(Consequences).toContainEqual(expect.stringContaining('export uploads --snapshot'));
     expect(rig.jobs.filter(({ step }) => step === 'stage')).toMatchObject([
-      { name: 'data', load: { companions: [{ name: 'uploads', snapshot: '' }] } },
+      { name: 'data', load: { companions: [{ name: 'uploads' }] } },
     ]);
   },
 );

@@ -223,7 +223,7 @@ test('every stored time has a kind in stored-times.ts, unless it is no cluster t
     ofSchedules: 'lastSkippedAt nextRunAt scheduledAt',
     ofNodes: 'heldSince timestamp',
     ofCertificates: 'notAfter notBefore renewalHint',
-    ofRepositories: 'takenAt takenOverAt time',
+    ofRepositories: 'commit takenAt takenOverAt time',
   };
   const known = Object.values(others).flatMap((names) => names.split(' '));
   const proto = readFileSync(new URL('../../../../proto/objects.proto', import.meta.url), 'utf8');

@@ -109,6 +109,7 @@ const inputs = {
   'GET /shoal/volumes': byService,
   'GET /shoal/volumes/inspect': byVolume,
   'GET /shoal/volumes/snapshots': byVolume,
+  'GET /shoal/volumes/log': byVolume,
   'GET /shoal/volumes/backup': byVolume,
   'POST /shoal/volumes/backup': byVolume,
   'GET /shoal/stacks/:name/logs': { service: (services) => ({ query: { services } }) },

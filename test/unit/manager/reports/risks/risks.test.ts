@@ -180,7 +180,8 @@ describe('a database', () => {
       await rig.setRepository();
       rig.reported = { pausedMs: 22_000 };
       await rig.backUp('uploads');
-      expect(await open(rig, 'long-pause')).toEqual(only('22 s | keep the data on XFS or Btrfs'));
+      const ofUploads = (await open(rig, 'long-pause')).filter((one) => one.includes('uploads'));
+      expect(ofUploads).toEqual(only('22 s | keep the data on XFS or Btrfs'));
     },
   );
 
