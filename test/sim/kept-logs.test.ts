@@ -166,7 +166,12 @@ test('the key applies to earlier tasks too, and a pruned container is named', ()
     const refused = await shoal('deploy shop', { web: web(2, { keep: 'ever' }) });
     expect(refused.text).toContain('must be a duration from 1m to 90d, or off');
     await deploy({ web: web(2, { keep: 'off' }), api: web(2) }, 'b');
-    await shoal('stack rm shop');
+    const stop = worker.engine.stopContainer.bind(worker.engine);
+    vi.spyOn(worker.engine, 'stopContainer').mockImplementation(async (...given) => {
+      await world.sleep(5000);
+      return await stop(...given);
+    });
+    await shoal('stack rm shop --detach');
     expect((await shoal('stack logs shop --since 1h')).text).toContain('try again in a moment');
     expect(await files()).toBe(2);
     const { text } = await shoal('stack logs shop --since 24h');
