@@ -41,11 +41,11 @@ export function backupSteps(cluster: Cluster): void {
       .poll(() => cluster.exec('blog_app', 'pg_isready'), patience)
       .toContain('accepting');
     await asRoot('head -c 200000 /dev/urandom >/uploads/photo');
+    await cluster.must('shoal volume backup blog_uploads');
     const contents = await Promise.all(
-      ['blog_data', 'blog_uploads'].map(async (name) => {
-        await cluster.must(`shoal volume backup ${name}`);
-        return JSON.parse(await cluster.must(`shoal volume snapshots --json ${name}`));
-      }),
+      ['blog_data', 'blog_uploads'].map(async (name) =>
+        JSON.parse(await cluster.must(`shoal volume snapshots --json ${name}`)),
+      ),
     );
     expect(contents).toMatchObject([[{ Content: 'command' }], [{ Content: 'files' }]]);
   });
@@ -56,7 +56,7 @@ export function backupSteps(cluster: Cluster): void {
     writeFileSync(pack, readFileSync(pack).fill(0, 1000, 2000));
     await cluster.must('shoal volume backup blog_uploads');
     await asRoot('rm /uploads/photo');
-    await cluster.must('shoal volume restore blog_uploads --yes');
+    await cluster.must('shoal volume restore blog_uploads --alone --yes');
     await expect.poll(sum, patience).toBe(before);
   });
 
