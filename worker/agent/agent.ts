@@ -177,6 +177,7 @@ export class Agent implements AsyncDisposable {
       ...parts,
       guard: parts.volumes?.guard,
       databases: parts.volumes?.databases,
+      logShippers: parts.volumes?.logShippers,
       drained: (taskId, signal) => parts.endpointServer.drained(taskId, signal),
       isServed: (serviceId) => {
         const { endpoints = [], members = [] } =

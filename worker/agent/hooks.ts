@@ -5,6 +5,7 @@ import { commandOpening } from '../../common/pure/access/private-text.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import { newTaskReadiness, TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
+import type { LogShippers } from '../backups/rewind/shippers.ts';
 import type { Executor } from '../executor/contract.ts';
 
 /** The `pre_stop` commands get the stop grace period, and at least this long. */
@@ -16,6 +17,7 @@ interface HookParts {
   readonly executor: Executor;
   readonly clock: Clock;
   readonly log: Log;
+  readonly logShippers?: Pick<LogShippers, 'ofService'> | undefined;
 }
 
 /** Runs a task's hooks. The progress of `post_start` is part of the status, so the journal keeps it across a restart of the daemon. */
@@ -115,12 +117,19 @@ export class Hooks {
     save();
   }
 
-  /** Runs the `pre_stop` commands once for each run of the container. One that fails or hangs does not prevent the stop. */
+  /** Runs the `pre_stop` commands once for each run of the container, and then stores a database's log. */
   async preStop(assignment: Assignment, graceMs: number, signal: AbortSignal): Promise<void> {
+    if (!this.#hasRunPreStop && countOf(assignment, 'pre_stop') > 0)
+      await this.#runPreStop(assignment, graceMs, signal);
+    for (const shipper of this.#parts.logShippers?.ofService(assignment.serviceId) ?? [])
+      await shipper.beforeStop(signal);
+  }
+
+  /** A command that fails or hangs does not prevent the stop. */
+  async #runPreStop(assignment: Assignment, graceMs: number, signal: AbortSignal): Promise<void> {
     const { executor, clock, log } = this.#parts;
     const { taskId, serviceName } = assignment;
     const count = countOf(assignment, 'pre_stop');
-    if (this.#hasRunPreStop || count === 0) return;
     this.#hasRunPreStop = true;
     try {
       await withDeadline(

@@ -2,6 +2,7 @@ import type { Log } from '../../common/ports/log.ts';
 import type { Semaphore } from '../../common/run/semaphore.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
+import type { LogShippers } from '../backups/rewind/shippers.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
 import type { TaskDatabases } from '../volumes/task-databases.ts';
 import type { DrainProbes } from './connection-drain.ts';
@@ -18,6 +19,7 @@ export interface NodeTaskParts extends EarlyChecksParts, DrainProbes, RefusedSta
   readonly secrets: TaskSecrets;
   readonly guard?: StartGuard | undefined;
   readonly databases?: TaskDatabases | undefined;
+  readonly logShippers?: Pick<LogShippers, 'ofService'> | undefined;
   readonly logKeeper?: LogKeeper | undefined;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;

@@ -119,9 +119,15 @@ export class BackupServer implements StreamHandler {
     using _reader = readers.has(job.kind) ? this.#housekeeper.reading(access.location) : undefined;
     const log = logReadBy(job);
     using _logReader = log && this.#housekeeper.reading(log.location);
-    const result = await (isCheckJob(job)
-      ? runCheckJob({ ...this.#parts, offline: this.#offline }, access, job, stream.signal)
-      : this.#run(access, job, stream));
+    let result;
+    try {
+      result = await (isCheckJob(job)
+        ? runCheckJob({ ...this.#parts, offline: this.#offline }, access, job, stream.signal)
+        : this.#run(access, job, stream));
+    } catch (error) {
+      this.shippers.noteFailure(error);
+      throw error;
+    }
     if (result === undefined) return;
     const hasStored = ['backUp', 'storeFile'].includes(job.kind) && result.snapshots.length > 0;
     const storageHost = hasStored

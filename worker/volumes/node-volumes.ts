@@ -73,6 +73,7 @@ export interface NodeVolumes extends VolumeRemovals {
   /** See `NodeDescription.frozenContainers`. */
   readonly frozen: { readonly ids: readonly string[] };
   readonly databases: TaskDatabases | undefined;
+  readonly logShippers: BackupServer['shippers'] | undefined;
   readonly trees: NodeTrees | undefined;
   readonly pairs: PairVolumes | undefined;
   readonly reclaimers: readonly Reclaimer[];
@@ -111,8 +112,8 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   if (move !== undefined) streams.push(moveSource(move), moveDestination(move));
   if (move && pairs) streams.push(moveConversion({ ...move, nodeId, pairs }));
   const frozen: { ids: readonly string[] } = { ids: [] };
-  if (backupPorts !== undefined) {
-    const backups = new BackupServer({ ...parts, ...backupPorts, copies });
+  const backups = backupPorts && new BackupServer({ ...parts, ...backupPorts, copies });
+  if (backupPorts && backups) {
     streams.push(backups);
     jobs.push(
       (signal) => backups.cleanUp(signal),
@@ -132,6 +133,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
     guard,
     frozen,
     databases,
+    logShippers: backups?.shippers,
     trees,
     pairs,
     reclaimers: [cachedTrees, backupPorts?.caches, shadows].flatMap((one) => one ?? []),

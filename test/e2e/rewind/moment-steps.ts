@@ -30,6 +30,18 @@ export function momentSteps(cluster: Cluster, shops: readonly Shop[]): void {
     });
   });
 
+  test('a stop stores the latest commits', async () => {
+    await inEach(shops, async (shop) => {
+      await shop.takeOrders(() => sleep(2000));
+      const stoppedMs = Date.now();
+      await shop.shoal('compose stop');
+      await shop.shoal(`volume restore ${shop.volume} --at latest --yes`);
+      await shop.shoal('compose start');
+      await shop.expectOrdersUpTo(stoppedMs);
+      await shop.untilRestorable(stoppedMs);
+    });
+  });
+
   test('ten random moments of two histories each restore exactly the commits up to then', async () => {
     await inEach(shops, async (shop) => {
       // A second base is taken under the writes.

@@ -1,6 +1,13 @@
 import { expect, test } from 'vitest';
 
-import { checkIdle, checkRanges, checkWindow, hourMs } from './checks.ts';
+import {
+  checkIdle,
+  checkMoment,
+  checkPresent,
+  checkRanges,
+  checkWindow,
+  hourMs,
+} from './checks.ts';
 import { drawFaults, faults, play } from './faults.ts';
 import { World } from './world.ts';
 
@@ -43,6 +50,49 @@ test.for(Object.keys(faults).filter((name) => !included.has(name)))(
 
 test.for(seeds(0, 40))('walk %i restores each listed moment', { tags: ['long'] }, async (seed) => {
   await expect(walk(seed)).resolves.toBeUndefined();
+});
+
+test('a lost piece costs only the commits from it on, and a new base follows', async () => {
+  await using world = new World(1, 168 * hourMs);
+  const { site, log, clock } = world;
+  await world.pass(600_000);
+  site.write(3000);
+  await site.shipNow();
+  const goodMs = clock.wallMs();
+  const { content } = site.postgres;
+  const goodCount = log.stored.size;
+  await clock.advance(1000);
+  site.write(3000);
+  await world.pass(600_000);
+  for (const snapshot of log.stored.values().drop(goodCount)) snapshot.content = undefined;
+  const newest = () => [...world.bases.stored.keys()].at(-1);
+  const error = await world.restore(0, newest()).catch((thrown: unknown) => thrown);
+  const advisedMs = Date.parse(/--at (\S+Z)/.exec(error.message)[1]);
+  expect(goodMs - advisedMs).toBeLessThan(5000);
+  expect((await world.restore(advisedMs)).content).toBe(content);
+  await checkMoment(world, goodMs - 60_000, true);
+
+  site.daemons.get(site.node).shippers.noteFailure(error);
+  await world.pass(120_000);
+  await checkPresent(world);
+});
+
+test('the commits before a stop are stored, unless the storage hangs', async () => {
+  await using world = new World(1, 168 * hourMs);
+  const { site, log, clock } = world;
+  await world.pass(120_000);
+  const [shipper] = site.daemons.get(site.node).shippers.ofService('');
+  const stop = () => world.finish(shipper.beforeStop(new AbortController().signal));
+  site.write(3000);
+  await stop();
+  const restored = await world.restore(0, [...world.bases.stored.keys()].at(-1));
+  expect(restored.content).toBe(site.postgres.content);
+
+  log.state = 'hung';
+  site.write(3000);
+  const startMs = clock.nowMs();
+  await stop();
+  expect(clock.nowMs() - startMs).toBe(15_000);
 });
 
 test('tidying keeps the window, and no more', async () => {

@@ -127,6 +127,7 @@ async function replay(
   const data = first && (await dataOf(parts, first, target, signal));
   if (!first || !data) throw refused("the snapshot lacks the database's data directory");
   const directory = `${data.path}/${segmentsName}`;
+  const segments = new Segments(files, log, path, directory);
   const bytesIn = (folder: string, from: number, to: number): Promise<Uint8Array> =>
     files.read(`${folder}/${segmentName(first, from)}`, from % first.segmentBytes, to - from);
   const isInBase = async ({ from, to }: Commit): Promise<boolean> => {
@@ -139,7 +140,7 @@ async function replay(
   };
   // A clone of the server may have continued the chain. Its bytes then differ on the last page that the base is known to have.
   const isOwnLog = async (): Promise<boolean> => {
-    const end = path.spans.at(-1)?.to ?? 0;
+    const { end } = segments;
     if (data.checkpoint >= end) return !job.target?.atMs;
     const from = startOf(Math.max(data.checkpoint, path.base.base?.position ?? 0), pageBytes);
     const to = Math.min(end, from + pageBytes);
@@ -147,7 +148,6 @@ async function replay(
     return isStartOfPage(own, await bytesIn(directory, from, to), from);
   };
   await files.clear(directory);
-  const segments = new Segments(files, log, path, directory);
   await segments.fetch(0, signal);
   if (!(await isOwnLog())) throw brokenLog(path, 0, 'from another server');
   const { last, later } = await segments.commitsAround(job.target?.atMs || Infinity, signal);

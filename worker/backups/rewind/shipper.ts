@@ -1,5 +1,6 @@
 import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
 import { errorOf, orUndefined } from '../../../common/run/failures.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
@@ -40,8 +41,7 @@ export class LogShipper {
   #archive: { readonly key: string; readonly log: LogArchive } | undefined;
   #containerId: string | undefined;
   #status = newLogShipping();
-  /** Shoal's copies have no slot. One may continue the stored bytes, and still lack commits that were never shipped. */
-  #wasReplaced = false;
+  #endsChain = false;
   readonly #rounds = { begun: 0, ended: 0 };
   /** On the monotonic clock. */
   readonly #times: { askedMs: number; currentMs: number; tidiedMs: number };
@@ -69,6 +69,27 @@ export class LogShipper {
       ...this.#status,
       lagMs: Math.floor(this.#parts.clock.nowMs() - this.#times.currentMs),
     };
+  }
+
+  get serviceId(): string {
+    return this.#job.serviceId;
+  }
+
+  /** Stores the latest commits, which cannot be read from a stopped server. It does not wait for a storage that has failed. */
+  async beforeStop(signal: AbortSignal): Promise<void> {
+    if (this.#status.error !== '') return;
+    const limit = { clock: this.#parts.clock, durationMs: deadlines.lastLogRoundMs, signal };
+    await errorOf(
+      withDeadline(limit, (inner) => this.status(true, inner)),
+      signal,
+    );
+  }
+
+  /** Begins a new chain if it ships this one. The leader then takes a new base. */
+  abandon(chain: unknown): void {
+    if (chain !== this.#status.chain) return;
+    this.#endsChain = true;
+    this.#wanted.notify();
   }
 
   /** Ends once the server has left the node, and the leader no longer asks. */
@@ -123,8 +144,8 @@ export class LogShipper {
     const facts = await this.#prepare(server, signal);
     if (facts.isTemporary) return 'absent';
     const archive = await this.#opened(signal);
-    if (this.#wasReplaced) await archive.endChain();
-    this.#wasReplaced = false;
+    if (this.#endsChain) await archive.endChain();
+    this.#endsChain = false;
     try {
       const { chain, to, untilMs } = await archive.ship(server, facts, signal);
       this.#status = { ...this.#status, chain, position: to, untilMs };
@@ -159,7 +180,8 @@ export class LogShipper {
   async #prepare(server: PostgresServer, signal: AbortSignal): Promise<ServerFacts> {
     const facts = await server.facts(this.#job.path, this.#archive?.log.end?.tail ?? 0, signal);
     if (facts.isTemporary) return facts;
-    this.#wasReplaced ||= facts.slot === null;
+    // Shoal's copies have no slot. One may continue the stored bytes, and still lack commits that were never shipped.
+    this.#endsChain ||= facts.slot === null;
     const isLinked = facts.slot === null && (await server.hasLinkedLog(facts, signal));
     const why = isLinked ? 'its pg_wal is a link to another place' : whyUseless(facts, this.#job);
     await (why === undefined ? tendSlot : releaseSlot)(server, facts, signal);

@@ -1,4 +1,4 @@
-import { refused } from '../../../common/pure/errors.ts';
+import { isShoalError, refused } from '../../../common/pure/errors.ts';
 import { errorOf } from '../../../common/run/failures.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
@@ -58,6 +58,17 @@ export class LogShippers {
     shipper.configure(job, bases);
     this.#added.notify();
     return await shipper.status(job.isUrgent, signal);
+  }
+
+  ofService(serviceId: string): readonly LogShipper[] {
+    const all = [...this.#entries.values()].map(({ shipper }) => shipper);
+    return all.filter((one) => one.serviceId === serviceId);
+  }
+
+  /** If a job has failed on a broken chain, nothing that is added to that chain could be restored. */
+  noteFailure(error: unknown): void {
+    if (!isShoalError(error)) return;
+    for (const { shipper } of this.#entries.values()) shipper.abandon(error.fields['brokenChain']);
   }
 
   /** @throws ShoalError unless a server has dropped the slot */

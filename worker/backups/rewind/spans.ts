@@ -24,7 +24,12 @@ export interface Span extends WalSource {
   readonly tailHash: string;
 }
 
-export type StoredSpan = Span & { readonly snapshotId: string };
+export interface StoredSpan extends Span {
+  readonly snapshotId: string;
+  /** Its shorter snapshots that are not tidied yet, shortest first. */
+  readonly earlier?: readonly StoredSpan[];
+}
+
 /** Spans that join, in order. */
 export type Run = readonly StoredSpan[];
 
@@ -37,7 +42,7 @@ export function tagsOf(span: Span): readonly string[] {
 
 /** The newest snapshot of each span, in the order of the snapshots. */
 export function spansIn(snapshots: readonly StoredSnapshot[]): readonly StoredSpan[] {
-  const spans = new Map<string, StoredSpan>();
+  const spans = new Map<string, StoredSpan[]>();
   for (const { id: snapshotId, tags } of snapshots) {
     const value = (name: string): string =>
       tags.find((tag) => tag.startsWith(`${name}=`))?.slice(name.length + 1) ?? '';
@@ -46,10 +51,13 @@ export function spansIn(snapshots: readonly StoredSnapshot[]): readonly StoredSp
       ...texts.map((name) => [name, value(name)]),
       ...numbers.map((name) => [name, Number(value(name))]),
     ]) as StoredSpan;
-    if (tags.includes(spanTag) && span.to >= (spans.get(span.id)?.to ?? 0))
-      spans.set(span.id, span);
+    if (tags.includes(spanTag)) spans.getOrInsert(span.id, []).push(span);
   }
-  return [...spans.values()];
+  return [...spans.values()].flatMap((all) => {
+    const earlier = all.toSorted((left, right) => left.to - right.to);
+    const newest = earlier.pop();
+    return newest ? { ...newest, earlier } : [];
+  });
 }
 
 /** One run for each span that no other continues, oldest first. A lost span splits a chain, and so does a cloned server. */

@@ -1,5 +1,5 @@
 // Chooses the base and the spans for a moment, or refuses with the nearest moments that work.
-import { refused } from '../../../common/pure/errors.ts';
+import { refused, ShoalError } from '../../../common/pure/errors.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { BackupSnapshot, LogRange } from '../../../proto/gen/backups.ts';
 import { isBaseOf, untilOf, type KnownEnd, type Run } from './spans.ts';
@@ -8,6 +8,8 @@ import { isBaseOf, untilOf, type KnownEnd, type Run } from './spans.ts';
 export interface LogPath {
   readonly base: BackupSnapshot;
   readonly spans: Run;
+  /** 0 for the end of the log. */
+  readonly atMs: number;
   /** The restored data has every commit that was acknowledged at this time. */
   readonly untilMs: number;
   /** The command that restores the volume, to which `--at` can be added. */
@@ -58,12 +60,13 @@ export function pathFrom(base: BackupSnapshot, runs: readonly Run[], query: Path
   const reaching = run.findIndex((span, at) => at >= first && atMs > 0 && span.untilMs >= atMs);
   const spans = run.slice(first, reaching < 0 ? undefined : reaching + 1);
   const last = spans.at(-1);
-  const path = { base, spans, untilMs: atMs || Math.max(last?.untilMs ?? 0, base.timeMs), command };
+  const untilMs = atMs || Math.max(last?.untilMs ?? 0, base.timeMs);
+  const path = { base, spans, atMs, untilMs, command };
   if (reaching >= 0 || (last && run === ofChain.at(-1) && last.to >= position)) return path;
   throw brokenLog(path, spans.length, 'missing');
 }
 
-/** @param goodCount how many of the path's spans are intact */
+/** The error's field `brokenChain` names the chain. @param goodCount how many of the path's spans are intact */
 export function brokenLog(
   { base, spans, command }: LogPath,
   goodCount: number,
@@ -74,5 +77,7 @@ export function brokenLog(
     untilMs >= base.timeMs
       ? `To restore it up to the last good commit, run "${command} --at ${formatRfc3339(untilMs)}"`
       : `To restore its snapshot without the log, run "${command} --at ${base.id.slice(0, 8)}"`;
-  return refused(`a part of the database's log is ${cause}. Nothing was changed. ${way}`);
+  const message = `a part of the database's log is ${cause}. Nothing was changed. ${way}`;
+  const fields = { brokenChain: base.base?.chain ?? '' };
+  return new ShoalError('failedPrecondition', message, { fields });
 }
