@@ -35,6 +35,10 @@ export async function runVolumeRestore(
   args: RestoreArguments,
   signal: AbortSignal,
 ): Promise<void> {
+  const { at, undo: undoes, cancel: cancels } = args.flags;
+  if (at?.trim() === '') throw usageError('--at is empty: give a time or a snapshot');
+  if (at !== undefined && (undoes || cancels))
+    throw usageError('--at goes with neither --undo nor --cancel');
   if (args.flags.cancel === true) await cancel(context, args, signal);
   else if (args.flags.undo === true) await undo(context, args, signal);
   else await restore(context, args, signal);

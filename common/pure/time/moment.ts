@@ -4,6 +4,7 @@ import { parseDuration } from './duration.ts';
 import { formatRfc3339, parseRfc3339 } from './rfc3339.ts';
 
 const dayMs = 86_400_000;
+const unitWord = /(?:second|minute|hour|day)s?/g;
 const absolute =
   /^(?:(\d{4}-\d\d-\d\d)[T ])?(\d\d?):(\d\d)(?::(\d\d(?:\.\d{1,9})?))? ?(?:(Z|UTC)|([+-]\d\d):?(\d\d)?)?$/i;
 
@@ -18,7 +19,10 @@ export function looksLikeMoment(text: string): boolean {
  */
 export function parseMoment(given: string, nowMs: number): number {
   const text = given.trim();
-  const nanoseconds = parseDuration(/^(.+) ago$/i.exec(text)?.[1]?.replaceAll(' ', '') ?? '');
+  const age = /^(.+) ago$/i.exec(text)?.[1] ?? '';
+  const nanoseconds = parseDuration(
+    age.replaceAll(unitWord, (word) => word[0] ?? '').replaceAll(' ', ''),
+  );
   if (nanoseconds !== undefined && nanoseconds / 1e6 + 1 <= nowMs)
     return Math.floor(nowMs - nanoseconds / 1e6);
   const [, date, hour, minute, second = '00', utc, hours, minutes = '00'] =

@@ -93,6 +93,8 @@ function lackOf(
   }
   if (last.atMs < seriesMs) return 'has had no backup since its data was replaced';
   const day = formatRfc3339(last.atMs).slice(0, 10);
+  // A log that is shipped asks for its own snapshots, and has its own problem.
+  if (schedule === '' && state?.log?.sinceMs) return undefined;
   if (schedule === '') return `has no backup schedule, and its last snapshot is from ${day}`;
   return dueAtMs > 0 && nowMs - dueAtMs > lateMs ? `has had no backup since ${day}` : undefined;
 }

@@ -86,5 +86,8 @@ export function renderRanges(ranges: readonly RewindRange[], nowMs: number): str
 
 /** The start is rounded up to a whole second. */
 export function rangeText({ From, To }: RewindRange, nowMs: number): string {
-  return `from ${formatRfc3339(Math.ceil((parseRfc3339(From) ?? 0) / 1000) * 1000)} to ${timeWithAge(To, nowMs)}`;
+  // Both ends are rounded inwards, so a range within one second would run backwards.
+  const fromMs = Math.ceil((parseRfc3339(From) ?? 0) / 1000) * 1000;
+  const end = fromMs > (parseRfc3339(To) ?? 0) ? '' : ` to ${timeWithAge(To, nowMs)}`;
+  return `from ${formatRfc3339(fromMs)}${end}`;
 }

@@ -246,6 +246,18 @@ test('a slow backup says for which lock it waits, and why nothing was pruned', a
   expect(out + err).toMatch(/data: waiting for the lock\n.*NOTE: .* not removed: locked\n/s);
 });
 
+test.each([
+  [{ at: '' }, '--at is empty'],
+  [{ at: '10m ago', undo: true }, '--at goes with neither --undo nor --cancel'],
+])('a restore with %j is refused before any request', async (flags, message) => {
+  const { error, bodies } = await run(
+    (context) => runVolumeRestore(context, { name: 'pg', snapshot: undefined, flags }, signal),
+    [],
+  );
+  expect(error).toContain(message);
+  expect(bodies).toEqual([]);
+});
+
 test('Ctrl-C says that a restore continues, and how to cancel it', async () => {
   const interrupted = AbortSignal.abort();
   const api = { call: async () => interrupted.throwIfAborted() };

@@ -12,7 +12,7 @@ import { createOp, homeOf, putOp } from '../../../../manager/store/ops.ts';
 import { newLogShipping } from '../../../../proto/gen/backups.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { newContainerSpec } from '../../../../proto/gen/specs.ts';
-import { BackupsRig } from '../../../lib/manager/backups-rig.ts';
+import { admin, BackupsRig } from '../../../lib/manager/backups-rig.ts';
 import { volumeSpec } from '../../../lib/manager/homes-rig.ts';
 import { RestoreRig } from '../../../lib/manager/restore-rig.ts';
 
@@ -136,6 +136,16 @@ describe('the leader', () => {
     expect(bases(rig)).toEqual(['a', 'b']);
     await rig.pass(120_000);
     expect(bases(rig)).toEqual(['a', 'b', 'b']);
+  });
+
+  test('counts a shipped log as a backup without a schedule', async () => {
+    const rig = await shop();
+    await rig.setRepository({ Schedule: '' });
+    await rig.pass(70_000);
+    const risks = (await rig.api.risks.list(admin)).filter(
+      ({ Kind }) => Kind === 'volume-no-backup',
+    );
+    expect(risks.map(({ Cause }) => Cause)).toEqual([expect.stringMatching(/^volume uploads /)]);
   });
 
   test('waits between backups that fail, or that become no base', async () => {
