@@ -3,6 +3,7 @@ import { checkpointNumber } from '../../../common/pure/backups/kept-id.ts';
 import { replacedAtMs } from '../../../common/pure/backups/replaced-content.ts';
 import { hasIdPrefix } from '../../../common/pure/backups/snapshot-id.ts';
 import { invalid, refused, ShoalError } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
@@ -162,7 +163,7 @@ function snapshotSources(lists: readonly SnapshotList[], at: string): readonly C
       const partner = snapshotOfSet(byName.get(other) ?? [], own);
       if (partner === undefined)
         throw refused(
-          `snapshot ${snapshotText(own)} of ${name} needs ${other} from the same moment, which the backups lack: choose another from "shoal volume snapshots ${name}"`,
+          `snapshot ${snapshotText(own)} of ${name} needs ${other} from the same moment, which the backups lack: choose another from "shoal volume snapshots ${shellQuote(name)}"`,
         );
       pick(other, partner);
     }
