@@ -9,7 +9,11 @@ import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { newKeepPolicy, newResticRepository } from '../../../../proto/gen/backups.ts';
+import {
+  newHousekeepingJob,
+  newKeepPolicy,
+  newResticRepository,
+} from '../../../../proto/gen/backups.ts';
 import { Housekeeper } from '../../../../worker/backups/housekeeper.ts';
 import {
   commitSnapshot,
@@ -89,14 +93,10 @@ class Rig {
   }
 
   tidy(keep?) {
-    const job = {
-      name: '',
-      series: '',
+    const job = newHousekeepingJob({
       keep: keep && newKeepPolicy(keep),
-      expiredIds: [],
-      verifiedId: '',
       nowMs: Date.now() + this.skippedMs,
-    };
+    });
     return this.housekeeper.run(this.repository, this.location, job, signal);
   }
 
@@ -264,7 +264,12 @@ it('removes named snapshots, but none of another series', { timeout: 120_000 }, 
   const source = { fileName: 'tree', content: () => [Uint8Array.of(1)] };
   const own = await storeFile(repository, source, ['series=c', 'needs=a.b'], signal);
   expect(own).toMatchObject({ series: 'c', needs: 'a.b' });
-  const job = { name: '', series: 'c', nowMs: Date.now(), expiredIds: [foreign.id, own.id] };
+  const job = newHousekeepingJob({
+    name: '',
+    series: 'c',
+    nowMs: Date.now(),
+    expiredIds: [foreign.id, own.id],
+  });
   await housekeeper.run(repository, location, job, signal);
   expect(await repository.snapshots(signal)).toEqual([foreign]);
 });
