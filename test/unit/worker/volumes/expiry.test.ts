@@ -107,6 +107,6 @@ test('dumps push out neither the last files nor the last dump of full size', () 
   const full = dumps(9000);
   const empty = dumps(20);
   expect(series.kept).toEqual([files[2], full[2], empty[1], empty[2]]);
-  const mended = dumps(8000);
-  expect(series.kept).toEqual([files[2], mended[1], mended[2]]);
+  const repaired = dumps(8000);
+  expect(series.kept).toEqual([files[2], repaired[1], repaired[2]]);
 });
