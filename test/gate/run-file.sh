@@ -37,7 +37,10 @@ from_conda() {
 
 set -e
 # It stays off the PATH, where the other tests expect Debian's PostgreSQL.
-case $1 in test/e2e/rewind.*) from_conda postgres postgresql 18 ;; esac
+case $1 in test/e2e/rewind.* | test/e2e/postgres-upgrade.* | test/bench/backup/rewind.* | test/bench/backup/postgres-upgrade.*)
+  from_conda postgres postgresql 18
+  ;;
+esac
 set -- vitest run --allowOnly=false --reporter=verbose --reporter=./test/reporter.ts "$@"
 [ "$variant" = current-engine ] || unset SHOAL_TEST_ENGINE SHOAL_TEST_CLIENT
 case $variant in
