@@ -93,7 +93,7 @@ export const deadlines = {
   allPausedMs: 15_000,
   /** The leader asks about the log of a database that does not run. The node then forgets the location's keys. */
   logIdleMs: 120_000,
-  /** A database's log is stored before its task stops. The task then stops anyway. */
+  /** A database's log is stored before its task stops, and again afterwards. The stop then goes on anyway. */
   lastLogRoundMs: 15_000,
   /** An exclusive lock goes, while the volume's tasks may be stopped. The backup then fails. */
   markerLockMs: 60_000,

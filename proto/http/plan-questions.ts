@@ -17,6 +17,7 @@ export const questionKinds = {
   container: 'explicit',
   vanished: 'explicit',
   dump: 'explicit',
+  rewind: 'explicit',
   volume: 'explicit',
   paths: 'explicit',
   server: 'explicit',

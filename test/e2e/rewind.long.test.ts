@@ -11,19 +11,21 @@ import { Cluster } from './lib/project-cluster.ts';
 import { images, servers } from './rewind/images.ts';
 import { addKeyStep, removeKeyStep } from './rewind/key-steps.ts';
 import { momentSteps } from './rewind/moment-steps.ts';
-import { powerCutStep } from './rewind/power-cut-step.ts';
+import { clusterRestoreStep, powerCutStep } from './rewind/power-cut-step.ts';
 import { Shop } from './rewind/shop.ts';
 import { storyStep } from './rewind/story-step.ts';
 
 const cluster = new Cluster(images, undefined, { managers: 1, workers: 1 });
 const shops = servers.map((server) => new Shop(cluster, server));
 const started = new AsyncDisposableStack();
+let storage = '';
 
 beforeAll(async () => {
   const { location, envFile } = started.use(await startS3(cluster.bed.outside, outsideAddress));
   await writeFile(cluster.path('password'), 'the master password\n');
+  storage = `${location} --env-file ${envFile} --password-file password`;
   await cluster.must(`
-    shoal volume repository set ${location} --env-file ${envFile} --password-file password
+    shoal volume repository set ${storage} --cluster-schedule @daily
     shoal node update --label-add databases=yes n2`);
 });
 afterAll(() => started.disposeAsync());
@@ -33,5 +35,6 @@ describe('backup.rewind', { timeout: 1_200_000 }, () => {
   storyStep(shops);
   momentSteps(cluster, shops);
   powerCutStep(cluster, shops);
+  clusterRestoreStep(cluster, shops, () => storage);
   removeKeyStep(shops);
 });

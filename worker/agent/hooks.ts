@@ -125,6 +125,11 @@ export class Hooks {
       await shipper.beforeStop(signal);
   }
 
+  async postStop({ serviceId }: Assignment, signal: AbortSignal): Promise<void> {
+    for (const shipper of this.#parts.logShippers?.ofService(serviceId) ?? [])
+      await shipper.afterStop(signal);
+  }
+
   /** A command that fails or hangs does not prevent the stop. */
   async #runPreStop(assignment: Assignment, graceMs: number, signal: AbortSignal): Promise<void> {
     const { executor, clock, log } = this.#parts;

@@ -504,6 +504,7 @@ export class TaskRunner {
     await withStallLimit(deadline, (inner) =>
       executor.stop(this.#assignment.taskId, graceMs, inner),
     );
+    await this.#hooks.postStop(this.#assignment, signal);
   }
 
   /**
@@ -618,6 +619,7 @@ export class TaskRunner {
       try {
         await this.#hooks.preStop(this.#assignment, stopGraceMs(this.#assignment), signal);
         await executor.stop(taskId, stopGraceMs(this.#assignment), signal);
+        await this.#hooks.postStop(this.#assignment, signal);
       } catch (error) {
         if (signal.aborted || !isRefusal(error)) throw error;
         log.at('warn', 'cannot stop the container of a removed task; killing it', {

@@ -4,7 +4,11 @@ import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { EmptyVolume, PlanQuestion, StackPlan } from '../../../proto/http/stacks.ts';
-import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
+import type {
+  ReplayInfo,
+  RestoreResponse,
+  VolumeSnapshot,
+} from '../../../proto/http/volume-backups.ts';
 import { operationName } from '../../../proto/http/volumes.ts';
 import type { ProjectPath } from '../../compose/paths/project-paths.ts';
 import { printable } from '../../render/text.ts';
@@ -42,6 +46,7 @@ interface Candidate extends EmptyVolume {
 /** A volume without data, and its newest snapshot. */
 interface Offer extends EmptyVolume {
   readonly snapshot: VolumeSnapshot;
+  readonly replay?: ReplayInfo | undefined;
 }
 
 /** Offers the snapshots of the volumes that one deploy would start without data, and restores them. */
@@ -65,7 +70,7 @@ export class SnapshotOffer {
     const { flags } = this.#deploy;
     const idle = this.#empty.filter(({ OperationID }) => OperationID === undefined);
     const { offers, failure } = await this.#lookUp(idle, signal);
-    this.#offers = offers;
+    this.#offers = await Array.fromAsync(offers, (offer) => this.#withReplay(offer, signal));
     this.#failure = failure;
     const lines = this.#offers.flatMap((offer) => {
       const fate =
@@ -219,6 +224,13 @@ export class SnapshotOffer {
     return { offers, failure };
   }
 
+  /** With `--restore`, a log that cannot be replayed ends the deploy before it changes anything. */
+  async #withReplay(offer: Offer, signal: AbortSignal): Promise<Offer> {
+    const { plan, flags } = this.#deploy;
+    if (!offer.snapshot.Base || flags.restore !== true || plan.MayRestore !== true) return offer;
+    return { ...offer, replay: (await this.#request(offer, true, signal)).Replay };
+  }
+
   async #ask(
     offers: readonly Offer[],
     filled: readonly string[],
@@ -261,26 +273,27 @@ export class SnapshotOffer {
     return [...Questions, ...paths.flatMap(pathQuestions)];
   }
 
-  async #restore(
-    { Name: name, NodeID: To = '', snapshot }: Offer,
+  #request(
+    { Name, NodeID: To = '', snapshot }: Offer,
+    DryRun: boolean,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<RestoreResponse> {
     const body = {
-      Name: name,
+      Name,
       To,
       Snapshot: snapshot.ID,
       // The deploy offers each empty volume, and must not replace the data of another.
       Alone: true,
       At: 'latest',
       Stack: this.#deploy.plan.Stack,
-      DryRun: false,
+      DryRun,
     };
-    const { OperationID, Node, Replay } = await callRoute(
-      this.#context,
-      'POST /shoal/volumes/restore',
-      { body },
-      signal,
-    );
+    return callRoute(this.#context, 'POST /shoal/volumes/restore', { body }, signal);
+  }
+
+  async #restore(offer: Offer, signal: AbortSignal): Promise<void> {
+    const { Name: name, snapshot } = offer;
+    const { OperationID, Node, Replay } = await this.#request(offer, false, signal);
     await followRestore(this.#context, { name, operationId: OperationID }, signal);
     this.#say(
       `Restored volume ${name} on ${Node} from snapshot ${shortSnapshot(snapshot.ID)}${replayedText(Replay)}.`,
@@ -305,9 +318,10 @@ export class SnapshotOffer {
     return seed === undefined ? 'start EMPTY' : `start with only the files of ${seed.path}`;
   }
 
-  #describe({ snapshot: { ID, Size, Time, Content } }: Offer): string {
+  #describe({ snapshot: { ID, Size, Time, Content, Base }, replay }: Offer): string {
     const what = Content === 'files' ? 'snapshot' : 'the dump';
-    return `${what} ${shortSnapshot(ID)} (${humanBytes(Size)}) from ${timeWithAge(Time, this.#context.clock.wallMs())}`;
+    const log = replayedText(replay) || (Base ? ', and its log' : '');
+    return `${what} ${shortSnapshot(ID)} (${humanBytes(Size)}) from ${timeWithAge(Time, this.#context.clock.wallMs())}${log}`;
   }
 
   #say(line: string): void {

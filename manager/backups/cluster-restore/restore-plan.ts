@@ -31,6 +31,7 @@ import type { Survey, SurveyedVolume } from './survey.ts';
 import { migrationsAfter } from '../../stacks/data/rules/missed-jobs.ts';
 import { copyNamesOf } from '../rules/node-copies.ts';
 import { volumeOfCopy } from '../../../common/pure/volumes/copy-names.ts';
+import { abandonedText } from '../rules/abandoned-log.ts';
 import { restoredText } from '../rules/log-reports.ts';
 
 /** A backup of a lower level, which 0.3.0 made, has no file trees. */
@@ -232,8 +233,8 @@ function volumeWarnings(
   const what = describeVolume(row.id);
   const newest = snapshots.findLast((one) => !isExtraDump(one));
   if (chosen === undefined || newest === undefined) return [];
-  const other = (id: string): string =>
-    `run "shoal volume restore ${shellQuote(row.id)} ${id}" afterwards`;
+  const command = `shoal volume restore ${shellQuote(row.id)}`;
+  const other = (id: string): string => `run "${command} ${id}" afterwards`;
   const shrunk = shrinkWarning(row.id, snapshots, chosen);
   const extra = backupMethod(view, row.id).hasExtraDump
     ? snapshots.findLast(isExtraDump)
@@ -243,8 +244,12 @@ function volumeWarnings(
     known !== undefined &&
     chosen.timeMs < known.atMs &&
     !snapshots.some(({ id, formerId }) => [id, formerId].includes(known.snapshot));
+  const abandoned =
+    log?.replay &&
+    abandonedText(view, { name: row.id, command }, { base: chosen, replay: log.replay });
   return [
     log?.replay !== undefined && `${what} comes back from ${restoredText(chosen.id, log.replay)}`,
+    abandoned !== undefined && `${abandoned}. This restore brings those writes back`,
     log?.error !== undefined && `the restore of ${what} may fail: ${log.error}`,
     shrunk !== undefined && `${shrunk}; for another one, ${other('SNAPSHOT')}`,
     isLatestGone &&

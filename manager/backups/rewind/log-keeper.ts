@@ -10,7 +10,9 @@ import { LeaderWriter, type LeaderJobParts } from '../../leader/leader-writer.ts
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { isReporting } from '../../store/node-status.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { isLive } from '../../store/task-state.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
+import { tasksMounting } from '../../volumes/rules/users.ts';
 import { NodeJobs, type NodeJobParts } from '../repository/node-jobs.ts';
 import { storedBackups } from '../rules/backups.ts';
 import { afterReport } from '../rules/log-state.ts';
@@ -48,6 +50,8 @@ export class LogKeeper {
       for (const row of rows) {
         if (this.#busy.has(row.id) || !isReporting(homeNode(view, row))) continue;
         const target = targets.get(row.id);
+        // The tasks of a removed service store their last commits while they stop.
+        if (!target && !tasksMounting(view, row.id, row.home.nodeId).every(isLive)) continue;
         this.#busy.add(row.id);
         group.spawn('database log', async (signal) => {
           await (target ? this.#poll(target, signal) : this.#end(row, signal));

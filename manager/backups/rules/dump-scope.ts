@@ -108,7 +108,7 @@ function dumpedDatabase(spec: ServiceSpec): string | undefined {
   return databaseOfDump(command) ?? databaseOfImage(spec.task?.container?.image ?? '');
 }
 
-function databaseFilling(
+export function databaseFilling(
   view: StoreView,
   spec: ServiceSpec,
   { name, path, isWhole }: MountPoint,

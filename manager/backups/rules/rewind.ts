@@ -8,6 +8,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copyOn, homeNode } from '../../volumes/rules/copies.ts';
+import type { MountPoint } from '../../volumes/rules/mounts.ts';
 import {
   servicesWithMounts,
   slotUsesOf,
@@ -17,7 +18,7 @@ import {
 import { backupCoverage } from './backup-coverage.ts';
 import { backupLabel } from './backup-labels.ts';
 import { backupRepository } from './backups.ts';
-import { dataDirectoryOf, pointsOf } from './dump-scope.ts';
+import { databaseFilling, dataDirectoryOf, pointsOf } from './dump-scope.ts';
 import { whyReadOnly } from './location-owner.ts';
 
 const windowLimits = { minMs: 3_600_000, maxMs: 366 * 86_400_000 };
@@ -76,8 +77,14 @@ export function postgresMountOf(
 ): { readonly name: string; readonly path: string } | undefined {
   const directory = dataDirectoryOf(view, slot);
   if (directory?.database === 'PostgreSQL') return directory;
-  return pointsOf(view, slot).find(({ name }) => {
-    const row = volumeRow(view, name);
-    return row && copyOn(homeNode(view, row), name)?.database === 'PostgreSQL';
-  });
+  return pointsOf(view, slot).find(({ name }) => isSeenAsPostgres(view, name));
+}
+
+export function holdsPostgres(view: StoreView, spec: ServiceSpec, point: MountPoint): boolean {
+  return databaseFilling(view, spec, point) === 'PostgreSQL' || isSeenAsPostgres(view, point.name);
+}
+
+function isSeenAsPostgres(view: StoreView, name: string): boolean {
+  const row = volumeRow(view, name);
+  return row !== undefined && copyOn(homeNode(view, row), name)?.database === 'PostgreSQL';
 }

@@ -24,8 +24,10 @@ import {
   momentNotes,
   refuseRecovered,
   replacesLiveData,
+  restoreCommand,
   wantedMs,
 } from './restore-moment.ts';
+import { refuseAbandoned } from '../rules/abandoned-log.ts';
 import { replayView } from '../rules/log-reports.ts';
 import { requireRewind } from '../rewind/log-jobs.ts';
 import { jobPartsOf } from '../repository/node-jobs.ts';
@@ -164,8 +166,14 @@ export class RestoreStarter {
     const replays = new Map(moment && [[name, moment.replay]]);
     const toEnd = async (member: SetMember): Promise<SetMember> => {
       const end = momentMs === 0 ? await findEnd(jobParts, node, member, signal) : undefined;
-      if (end) replays.set(member.name, end.replay);
-      return { ...member, snapshot: end?.base ?? member.snapshot };
+      if (end === undefined) return member;
+      refuseAbandoned(
+        view,
+        { ...member, command: restoreCommand(view, member.name, node.id) },
+        end,
+      );
+      replays.set(member.name, end.replay);
+      return { ...member, snapshot: end.base };
     };
     const set: RestoreSet = [await toEnd(named), ...(await Promise.all(others.map(toEnd)))];
     // Without a log, the request that follows a dry run names only the snapshot.

@@ -3,8 +3,7 @@ import { refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import { parseMoment } from '../../../common/pure/time/moment.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
-import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
-import { newLogReplay, type LogReplay } from '../../../proto/gen/objects.ts';
+import { newLogReplay } from '../../../proto/gen/objects.ts';
 import type { RestoreRequest } from '../../../proto/http/volume-backups.ts';
 import { nodeName, nodeRefOf } from '../../specs/nodes/names.ts';
 import { isPairLost } from '../../standby/rules/lost.ts';
@@ -15,14 +14,10 @@ import { volumeRow } from '../../volumes/rules/users.ts';
 import { hasVanished, holdsData } from '../../volumes/rules/vanished.ts';
 import type { NodeJobParts } from '../repository/node-jobs.ts';
 import { readLog } from '../rewind/log-jobs.ts';
+import type { Moment } from '../rules/abandoned-log.ts';
 import { relatedVolumes } from '../rules/backup-sets.ts';
 import { snapshotsBefore } from '../volumes/shrunk-snapshot.ts';
 import type { SetMember } from './restore-set.ts';
-
-export interface Moment {
-  readonly base: BackupSnapshot;
-  readonly replay: LogReplay;
-}
 
 /** True if the node has the volume's data in use, so that a restore takes it back on purpose. */
 export function replacesLiveData(view: StoreView, name: string, node: NodeRow): boolean {

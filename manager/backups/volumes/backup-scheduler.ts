@@ -253,8 +253,11 @@ export class BackupScheduler {
     if (volume && atMs <= this.#writer.nowMs && this.#hasToWait(name))
       return this.#writer.nowMs + turnPollMs;
     if (atMs === 0 || last === undefined) return atMs;
+    // A server that has begun a new chain runs, and nothing of that chain can be restored without a base.
     if (last.kind !== VolumeOperationKind.operationBackup)
-      return Math.max(atMs, last.endedAtMs + settleMs);
+      return state?.log?.chain && state.log.sinceMs === 0
+        ? atMs
+        : Math.max(atMs, last.endedAtMs + settleMs);
     // A backup that has given up waiting, or was cancelled then, is not retried before its next time.
     const nextMs =
       last.waitingSinceMs && nextDueMs(this.#parts.calendar, state?.schedule ?? '', last.endedAtMs);

@@ -2,11 +2,12 @@ import type { ApiRole } from '../../../common/pure/access/api-roles.ts';
 import type { Calendar } from '../../../common/pure/time/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
-import { BackupLabel, dumpPathsLabel } from '../../../common/pure/labels/labels.ts';
+import { BackupLabel, dumpPathsLabel, rewindLabel } from '../../../common/pure/labels/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { backupLabel, backupSettingsOf } from '../../backups/rules/backup-labels.ts';
 import { backupRepository, promisedRetention, storedBackups } from '../../backups/rules/backups.ts';
 import { usualLoad } from '../../../common/pure/volumes/databases.ts';
+import { holdsPostgres } from '../../backups/rules/rewind.ts';
 import { declaredDumpPaths } from '../../backups/rules/dump-scope.ts';
 import {
   type VolumeUse,
@@ -152,9 +153,10 @@ function backupWarnings(view: StoreView, spec: ServiceSpec, names: readonly stri
     ];
   }
   const warnings = [];
-  if (schedule !== '' && backupRepository(view) === undefined) {
+  const hasLog = backupLabel(spec, rewindLabel) !== '';
+  if ((schedule !== '' || hasLog) && backupRepository(view) === undefined) {
     warnings.push(
-      `label ${BackupLabel.schedule} has no effect until the cluster has a repository: run "shoal volume repository set LOCATION"`,
+      `label ${hasLog ? rewindLabel : BackupLabel.schedule} has no effect until the cluster has a repository: run "shoal volume repository set LOCATION"`,
     );
   }
   if (command !== '' && mode !== 'command')
@@ -171,5 +173,9 @@ function backupWarnings(view: StoreView, spec: ServiceSpec, names: readonly stri
   for (const path of declaredDumpPaths(spec) ?? [])
     if (!points.some((point) => point.path === containerPathOf(path)))
       warnings.push(`label ${dumpPathsLabel} names ${path}, where the service mounts no volume`);
+  if (hasLog && !points.some((point) => holdsPostgres(view, spec, point)))
+    warnings.push(
+      `label ${rewindLabel} has no effect except on PostgreSQL, and no volume of the service is known to hold its data`,
+    );
   return warnings;
 }

@@ -5,6 +5,7 @@ import { jobPartsOf } from '../../backups/repository/node-jobs.ts';
 import { findMoment } from '../../backups/volume-restore/restore-moment.ts';
 import { keptNode } from '../../backups/volumes/kept-data.ts';
 import type { ControlParts } from '../../controlapi/control-parts.ts';
+import { refuseAbandoned } from '../../backups/rules/abandoned-log.ts';
 import { restoredText } from '../../backups/rules/log-reports.ts';
 
 /** What a volume is copied from. Without an id, that is its current data. */
@@ -27,6 +28,7 @@ export async function replayedSource(
   const wanted = { ...query, name, snapshot, node: keptNode(parts.proposer.view, source) };
   try {
     const { base, replay } = await findMoment(jobPartsOf(parts), wanted, signal);
+    refuseAbandoned(parts.proposer.view, wanted, { base, replay });
     const text = restoredText(base.id, replay);
     return { ...newKeptData({ name, nodeId, snapshot: base.id, replay }), text };
   } catch (error) {

@@ -24,7 +24,7 @@ import { errorText, type PlanDraft } from './draft.ts';
 import { Handovers } from './handovers.ts';
 import { inDependencyOrder } from './order.ts';
 import { checkOrigin } from './origin.ts';
-import { planData, askAboutHold } from './data.ts';
+import { planData, askAboutHold, askAboutLogs } from './data.ts';
 import { checkDependencies } from './dependencies.ts';
 import { checkGuards } from './guards.ts';
 import type { ImageChoice } from './images.ts';
@@ -200,6 +200,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     draft.errors.push({ Message });
   }
   askEmptyStarts(draft, stored, members, context.losses);
+  askAboutLogs(draft, stored, members);
   warnOfIdleLabels(draft, members);
   warnOfSleepers(draft, members);
   checkLoginPages(draft, stored, members, kind);

@@ -41,7 +41,7 @@ export function removeKeyStep(shops: readonly Shop[]): void {
         return state;
       }, patience);
 
-      await shop.deploy();
+      expect(await shop.deploy(undefined, '--accept rewind/db')).toContain('removes backup.rewind');
 
       await vi.waitFor(
         async () => expect(await stateOf(shop)).toEqual({ start, slots: '', limit: '-1' }),

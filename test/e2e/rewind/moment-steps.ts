@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
+import { runCommand } from '../lib/clients.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 import { inEach, type Order, type Shop } from './shop.ts';
 
@@ -20,6 +21,15 @@ async function restore(shop: Shop, atMs: number): Promise<number> {
   return restoredMs;
 }
 
+/** Commits from within the container, because connections from outside end before the shutdown. @returns the last acknowledged id */
+async function tickUntilShutdown(cluster: Cluster, { name }: Shop): Promise<number> {
+  const { host, id } = await cluster.container(`${name}_db`);
+  const script = `printf '%s\\n' 'insert into ticks default values returning id \\watch 0.1' | psql -XAtq -U shop`;
+  const docker = ['docker', '-H', `unix://${host.engine.socketPath}`];
+  const { stdout } = await runCommand([...docker, 'exec', id, 'sh', '-c', script], {}, 240_000);
+  return Number(stdout.match(/^\d+$/gm)?.at(-1));
+}
+
 export function momentSteps(cluster: Cluster, shops: readonly Shop[]): void {
   test('a time without a zone, and one outside the window, are refused', async () => {
     await inEach(shops, async ({ volume }) => {
@@ -30,13 +40,25 @@ export function momentSteps(cluster: Cluster, shops: readonly Shop[]): void {
     });
   });
 
-  test('a stop stores the latest commits', async () => {
+  test('a stop stores the latest commits, and a history that was given up is not taken for the latest', async () => {
     await inEach(shops, async (shop) => {
+      await shop.sql('create table ticks (id serial)');
+      const beforeMs = Date.now();
+      const ticking = tickUntilShutdown(cluster, shop);
       await shop.takeOrders(() => sleep(2000));
-      const stoppedMs = Date.now();
       await shop.shoal('compose stop');
-      await shop.shoal(`volume restore ${shop.volume} --at latest --yes`);
+      const lastTick = await ticking;
+      const stoppedMs = Date.now();
+
+      const command = `volume restore ${shop.volume} --yes --at`;
+      await shop.shoal(`${command} ${new Date(beforeMs).toISOString()}`);
+      const refusal = await cluster.refusal(`shoal ${command} latest`);
+      console.log(refusal);
+      await shop.shoal(`${/To get those writes, run "shoal (.*?)"/.exec(refusal)?.[1]} --yes`);
+
       await shop.shoal('compose start');
+      expect(lastTick).toBeGreaterThan(0);
+      expect(Number(await shop.sql('select max(id) from ticks'))).toBeGreaterThanOrEqual(lastTick);
       await shop.expectOrdersUpTo(stoppedMs);
       await shop.untilRestorable(stoppedMs);
     });
@@ -46,9 +68,9 @@ export function momentSteps(cluster: Cluster, shops: readonly Shop[]): void {
     await inEach(shops, async (shop) => {
       // A second base is taken under the writes.
       const first = await shop.takeOrders(async () => {
-        await sleep(15_000);
+        await sleep(8000);
         await shop.shoal(`volume backup ${shop.volume}`);
-        await sleep(15_000);
+        await sleep(8000);
       });
       await restore(shop, momentAmong(first));
       await shop.shoal(`volume restore ${shop.volume} --undo --yes`);
@@ -56,7 +78,8 @@ export function momentSteps(cluster: Cluster, shops: readonly Shop[]): void {
       await shop.expectOrdersUpTo(Date.now());
 
       await shop.untilRestorable(undoneMs);
-      const second = await shop.takeOrders(() => sleep(10_000));
+      console.log(`${shop.name} had a new base ${Date.now() - undoneMs} ms after the undo`);
+      const second = await shop.takeOrders(() => sleep(8000));
       for (let turn = 1; turn < 9; turn += 1)
         await restore(shop, momentAmong(turn % 3 === 0 ? second : first));
       await shop.untilRestorable(await restore(shop, momentAmong(second)));

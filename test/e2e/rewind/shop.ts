@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, vi } from 'vitest';
 
-import type { RewindRange } from '../../../proto/http/volume-backups.ts';
+import type { BackupStatus } from '../../../proto/http/volume-backups.ts';
 import { outputOf, runCommand } from '../lib/clients.ts';
 import { patience, type Cluster } from '../lib/project-cluster.ts';
 import type { Server } from './images.ts';
@@ -32,7 +32,7 @@ export class Shop {
     this.volume = `${this.name}_data`;
   }
 
-  async deploy(backup?: { readonly rewind: string }): Promise<void> {
+  async deploy(backup?: { readonly rewind: string }, flags = '--yes'): Promise<string> {
     const { version, volume } = this.#server;
     const db = {
       image: `${this.#cluster.registry}/postgres:${version}`,
@@ -47,7 +47,7 @@ export class Shop {
     const project = { name: this.name, services: { db }, volumes: { data: {} } };
     await mkdir(this.#cluster.path(this.name), { recursive: true });
     await writeFile(this.#cluster.path(`${this.name}/compose.yaml`), JSON.stringify(project));
-    await this.shoal('deploy --yes');
+    return await this.shoal(`deploy ${flags}`);
   }
 
   /** Runs a command that must succeed in the project's directory, and logs it. @returns all that it printed */
@@ -73,15 +73,14 @@ export class Shop {
 
   /** Waits until the log has a history that began after `afterMs`, and a base for it. */
   async untilRestorable(afterMs: number): Promise<void> {
-    const path = `/shoal/volumes/log?name=${this.volume}`;
+    const path = `/shoal/volumes/backup?name=${this.volume}`;
     await vi.waitFor(
       async () => {
         const { text } = await this.#cluster.bed.host(1).api('GET', path);
-        expect(text).toContain('"From"');
-        const ranges: readonly RewindRange[] = JSON.parse(text);
-        expect(Date.parse(ranges.at(-1).From)).toBeGreaterThan(afterMs);
+        const { Log }: BackupStatus = JSON.parse(text);
+        expect(Date.parse(Log?.From ?? ''), text).toBeGreaterThan(afterMs);
       },
-      { timeout: 180_000, interval: 8000 },
+      { timeout: 180_000, interval: 1000 },
     );
   }
 

@@ -58,6 +58,8 @@ export class BackupsRig extends HomesRig {
   reported = {};
   /** Why a pause cannot save a volume, by its name. */
   stopReasons = {};
+  /** What a node finds at the end of the log. */
+  logEnd = {};
   /** What a home reports of a database's log, given the job. */
   shipping = (): object => ({
     chain: 'a',
@@ -221,7 +223,8 @@ export class BackupsRig extends HomesRig {
   #result(nodeId, { location, password }, { kind, value }) {
     const stored = this.repositories.get(location) ?? { password, snapshots: [] };
     if (kind === 'shipLog') return { shipping: newLogShipping(this.shipping(value)) };
-    if (kind === 'readLog') return { snapshots: stored.snapshots.slice(-1), replay: value.target };
+    if (kind === 'readLog')
+      return { snapshots: stored.snapshots.slice(-1), replay: { ...value.target, ...this.logEnd } };
     if (kind === 'housekeeping')
       return { isAppendOnly: this.isAppendOnly, snapshots: stored.snapshots };
     if (stored.password !== password) throw new ShoalError('permissionDenied', 'wrong password');

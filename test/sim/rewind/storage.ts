@@ -47,6 +47,10 @@ export class MemoryFiles {
 
   async give() {}
 
+  async realPath(path) {
+    return path;
+  }
+
   async dataDirectories(target) {
     return [{ path: `${target}/data`, top: `${target}/data`, owner: { uid: 999, gid: 999 } }];
   }

@@ -92,7 +92,27 @@ test('the commits before a stop are stored, unless the storage hangs', async () 
   site.write(3000);
   const startMs = clock.nowMs();
   await stop();
+  await world.finish(shipper.afterStop(new AbortController().signal));
   expect(clock.nowMs() - startMs).toBe(15_000);
+});
+
+test.each([
+  [{}, true],
+  [{ isClean: false }, false],
+  [{ hasSlot: false }, false],
+])('the commits during a shutdown with %j are stored: %s', async (how, areStored) => {
+  await using world = new World(1, 168 * hourMs);
+  const { site } = world;
+  const { signal } = new AbortController();
+  await world.pass(120_000);
+  const [shipper] = site.daemons.get(site.node).shippers.ofService('');
+  await world.finish(shipper.beforeStop(signal));
+  const before = site.postgres.content;
+  site.write(30_000);
+  await site.stop(how);
+  await world.finish(shipper.afterStop(signal));
+  const restored = await world.restore(0, [...world.bases.stored.keys()].at(-1));
+  expect(restored.content).toBe(areStored ? site.postgres.content : before);
 });
 
 test('tidying keeps the window, and no more', async () => {

@@ -21,12 +21,22 @@ const access = (location) => jobs.newResticRepository({ location });
 export const chance = (random, share) => random.unit() < share;
 const service = { assignment: { spec: { container: { image: 'postgres' } } } };
 
+async function putData(files, directory, postgres, isShutDown) {
+  const control = Buffer.alloc(40);
+  control.writeBigInt64LE(7n);
+  control.writeUInt32LE(isShutDown ? 1 : 6, 16);
+  control.writeBigInt64LE(BigInt(postgres.checkpointAt), 32);
+  await files.write(`${directory}/global/pg_control`, control);
+  files.directories.set(`${directory}/pg_wal`, postgres.segments);
+}
+
 /** One server, with the leader that asks for its log. A clone is a second site. */
 export class Site {
   state = newBackupState();
   node = 'n1';
   /** Changes with each start of the server. */
   container = 0;
+  isStopped = false;
   /** Each content that was in use, from `atMs` on the monotonic clock. */
   readonly history: { atMs: number; content: number }[] = [];
   readonly daemons = new Map();
@@ -46,6 +56,15 @@ export class Site {
     postgres.slot = postgres.savedSlot;
     postgres.checkpoint(this.#world.clock.wallMs());
     this.#note();
+  }
+
+  /** Ends the task, and leaves the server's files in the node's volume. */
+  async stop({ isClean = true, hasSlot = true } = {}) {
+    const { clock, files } = this.#world;
+    this.isStopped = true;
+    this.postgres.checkpoint(clock.wallMs());
+    await putData(files, '/volume', this.postgres, isClean);
+    if (hasSlot) await files.write('/volume/pg_replslot/shoal_rewind/state', Buffer.of(1));
   }
 
   /** Writes a transaction of about this size. */
@@ -120,7 +139,12 @@ export class Site {
     };
     const shippers = new LogShippers({
       ...parts,
-      copies: { host: { users: async () => (this.node === node ? [task()] : []) } },
+      copies: {
+        host: {
+          users: async () => (this.node === node && !this.isStopped ? [task()] : []),
+          find: async () => ({ directory: '/volume' }),
+        },
+      },
       containers: { isHeld: () => false, output: (id, command) => [answer(id, command)] },
     });
     const stop = new AbortController();
@@ -215,11 +239,7 @@ export class World {
     const { snapshots, replay: target } = await this.read(atMs, snapshot);
     const postgres = this.bases.stored.get(snapshots[0].id).content.copy();
     await using volume = this.#scratch();
-    const control = Buffer.alloc(40);
-    control.writeBigInt64LE(7n);
-    control.writeBigInt64LE(BigInt(postgres.checkpointAt), 32);
-    await this.files.write(`${volume.path}/data/global/pg_control`, control);
-    this.files.directories.set(`${volume.path}/data/pg_wal`, postgres.segments);
+    await putData(this.files, `${volume.path}/data`, postgres, false);
     const run = async ({ service: { assignment } }, _, work) => {
       const [, lsn] = /recovery_target_lsn=([\dA-F/]+)/.exec(assignment.spec.container.command[2]);
       postgres.recover(this.files.in(`${volume.path}/data/shoal-log`), lsnOf(lsn));

@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { lchown, lstat, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
+import { lchown, lstat, mkdir, open, readdir, realpath, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { runProgram } from '../../../common/platform/programs.ts';
 import { explained, failedProgram, unless } from '../../volumes/platform/file-errors.ts';
@@ -80,6 +80,7 @@ export const hostLogFiles: LogFiles = {
   write: (...args) => explained(writing, write(...args)),
   read: (...args) => explained(reading, read(...args)),
   list: (directory) => explained(reading, list(directory)),
+  realPath: (path) => explained(reading, unless(['ENOENT'], realpath(path))),
   move: (from, to) => explained(writing, rename(from, to)),
   clear: (directory) =>
     explained(

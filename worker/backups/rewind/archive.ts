@@ -20,6 +20,8 @@ export interface ArchiveParts extends Pick<BackupPorts, 'scratch' | 'logFiles'> 
   readonly clock: Clock;
 }
 
+export type LogSource = Pick<PostgresServer, 'read'>;
+
 interface OpenSpan {
   readonly id: string;
   readonly previous: string;
@@ -58,7 +60,7 @@ export class LogArchive implements AsyncDisposable {
   }
 
   /** Ships the flushed log, as far as one span holds it. Begins a new chain unless the server continues the stored one. */
-  async ship(server: PostgresServer, facts: ServerFacts, signal: AbortSignal): Promise<Span> {
+  async ship(server: LogSource, facts: ServerFacts, signal: AbortSignal): Promise<Span> {
     const flushed = facts.flushed ?? 0;
     // A chain whose first upload has failed has no end, and its pieces must not stay either.
     if (!this.#end || !(await continues(this.#end, server, facts, signal))) await this.endChain();
@@ -143,7 +145,7 @@ export class LogArchive implements AsyncDisposable {
   /** Copies a range into pieces. Returns its last page that is not blank. */
   async #spool(
     { spool }: OpenSpan,
-    range: { server: PostgresServer; facts: ServerFacts; from: number; to: number },
+    range: { server: LogSource; facts: ServerFacts; from: number; to: number },
     signal: AbortSignal,
   ): Promise<Pick<Span, 'tail' | 'tailHash'> | undefined> {
     const { server, facts } = range;
@@ -173,7 +175,7 @@ export class LogArchive implements AsyncDisposable {
 /** An older copy of the data continues with the same identifier and timeline, so only the bytes tell the histories apart. */
 async function continues(
   end: Span,
-  server: PostgresServer,
+  server: LogSource,
   facts: ServerFacts,
   signal: AbortSignal,
 ): Promise<boolean> {

@@ -16,6 +16,8 @@ export interface LogFiles {
   read(path: string, offset: number, length: number): Promise<Uint8Array>;
   /** The files of a directory with their sizes, in order of name. */
   list(directory: string): Promise<readonly { readonly name: string; readonly size: number }[]>;
+  /** The path without links. Undefined if it does not exist. */
+  realPath(path: string): Promise<string | undefined>;
   move(from: string, to: string): Promise<void>;
   /** Creates an empty directory, in place of whatever is there. */
   clear(directory: string): Promise<void>;

@@ -25,9 +25,11 @@ import { Segments } from './segments.ts';
 import { rangesOf, runsOf, spansIn, untilOf, type Run, type StoredSpan } from './spans.ts';
 import { baseFor, brokenLog, pathFrom, type LogPath } from './stored-log.ts';
 import {
+  controlBytes,
   isStartOfPage,
   lsnText,
   pageBytes,
+  parseControl,
   segmentName,
   startOf,
   type Commit,
@@ -37,8 +39,6 @@ const mountPath = '/shoal-data';
 const segmentsName = 'shoal-log';
 const otherVersionCode = 90;
 const pollMs = 200;
-/** The offsets of the system identifier and of the last checkpoint's position in `pg_control`. */
-const control = { systemId: 0, checkpoint: 32, length: 40 };
 
 export interface ReplayParts extends Pick<BackupPorts, 'logFiles' | 'repository' | 'scratch'> {
   readonly copies: Pick<LocalCopies, 'remappedRoot'>;
@@ -178,13 +178,10 @@ async function dataOf(
   signal: AbortSignal,
 ): Promise<(DataDirectory & { readonly checkpoint: number }) | undefined> {
   for (const data of await files.dataDirectories(target, signal)) {
-    const bytes = await files.read(`${data.path}/global/pg_control`, 0, control.length);
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    if (
-      bytes.length === control.length &&
-      `${view.getBigInt64(control.systemId, true)}` === systemId
-    )
-      return { ...data, checkpoint: Number(view.getBigUint64(control.checkpoint, true)) };
+    const control = parseControl(
+      await files.read(`${data.path}/global/pg_control`, 0, controlBytes),
+    );
+    if (control?.systemId === systemId) return { ...data, ...control };
   }
   return undefined;
 }

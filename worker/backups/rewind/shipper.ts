@@ -15,9 +15,10 @@ import type { LocalCopies } from '../../volumes/local-copies.ts';
 import { mounts } from '../../volumes/users.ts';
 import type { BackupPorts } from '../port.ts';
 import { describeSnapshot, validOnly } from '../snapshots.ts';
-import { LogArchive, type ArchiveParts } from './archive.ts';
+import { LogArchive, type ArchiveParts, type LogSource } from './archive.ts';
 import { PostgresServer, type ServerFacts } from './server.ts';
 import { releaseSlot, tendSlot, whyUseless } from './slot.ts';
+import { stoppedServer } from './stopped-server.ts';
 
 /** From the start of one round to the next. With its upload, a commit is stored within half a minute. */
 const roundMs = 25_000;
@@ -42,6 +43,9 @@ export class LogShipper {
   #containerId: string | undefined;
   #status = newLogShipping();
   #endsChain = false;
+  #facts: ServerFacts | undefined;
+  /** The node is stopping the task, and the storage has just answered. */
+  #isStopping = false;
   readonly #rounds = { begun: 0, ended: 0 };
   /** On the monotonic clock. */
   readonly #times: { askedMs: number; currentMs: number; tidiedMs: number };
@@ -75,14 +79,15 @@ export class LogShipper {
     return this.#job.serviceId;
   }
 
-  /** Stores the latest commits, which cannot be read from a stopped server. It does not wait for a storage that has failed. */
+  /** Stores the latest commits, in case the server will not shut down cleanly. It does not wait for a storage that has failed. */
   async beforeStop(signal: AbortSignal): Promise<void> {
-    if (this.#status.error !== '') return;
-    const limit = { clock: this.#parts.clock, durationMs: deadlines.lastLogRoundMs, signal };
-    await errorOf(
-      withDeadline(limit, (inner) => this.status(true, inner)),
-      signal,
-    );
+    this.#isStopping = this.#status.error === '' && (await this.#lastRound(signal))?.error === '';
+  }
+
+  /** Stores the commits that the server has made since `beforeStop`. */
+  async afterStop(signal: AbortSignal): Promise<void> {
+    if (this.#isStopping) await this.#lastRound(signal);
+    this.#isStopping = false;
   }
 
   /** Begins a new chain if it ships this one. The leader then takes a new base. */
@@ -114,10 +119,17 @@ export class LogShipper {
     }
   }
 
+  #lastRound(signal: AbortSignal): Promise<LogShipping | undefined> {
+    const limit = { clock: this.#parts.clock, durationMs: deadlines.lastLogRoundMs, signal };
+    const round = withDeadline(limit, (inner) => this.status(true, inner));
+    return orUndefined(round, signal);
+  }
+
   async #tryRound(signal: AbortSignal): Promise<'absent' | 'behind' | 'current' | 'failed'> {
     const startedMs = this.#parts.clock.nowMs();
     try {
       const [task] = await findTasks(this.#parts, this.#job, signal);
+      if (task === undefined && this.#isStopping) await this.#shipRest(signal);
       // The chain may have continued on another node meanwhile.
       if (task !== this.#containerId) await this.#close();
       this.#containerId = task;
@@ -143,6 +155,22 @@ export class LogShipper {
   ): Promise<'absent' | 'behind' | 'current'> {
     const facts = await this.#prepare(server, signal);
     if (facts.isTemporary) return 'absent';
+    this.#facts = facts;
+    return await this.#ship(server, facts, signal);
+  }
+
+  async #shipRest(signal: AbortSignal): Promise<void> {
+    const server =
+      this.#facts && (await stoppedServer(this.#parts, this.#job, this.#facts, signal));
+    if (server) while ((await this.#ship(server, server.facts, signal)) === 'behind');
+    this.#isStopping = false;
+  }
+
+  async #ship(
+    server: LogSource,
+    facts: ServerFacts,
+    signal: AbortSignal,
+  ): Promise<'behind' | 'current'> {
     const archive = await this.#opened(signal);
     if (this.#endsChain) await archive.endChain();
     this.#endsChain = false;

@@ -1,6 +1,7 @@
 // The format of PostgreSQL's write-ahead log, as in versions 13 to 18 on little-endian machines. A position is an LSN as a number.
 
 export const pageBytes = 8192;
+export const controlBytes = 40;
 
 const page = { info: 2, address: 8, remaining: 16, shortHeader: 24, longHeader: 40 };
 const pageFlags = { continuesRecord: 1, hasLongHeader: 2 };
@@ -41,8 +42,25 @@ export function segmentName({ timeline, segmentBytes }: WalSource, position: num
   return hex(timeline, 8) + hex(Math.floor(position / 2 ** 32), 8) + hex(low, 8);
 }
 
+interface Control {
+  readonly systemId: string;
+  readonly isShutDown: boolean;
+  readonly checkpoint: number;
+}
+
 function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** Reads the start of `pg_control`. After a clean shutdown, the checkpoint is the log's last record. */
+export function parseControl(bytes: Uint8Array): Control | undefined {
+  if (bytes.length < controlBytes) return undefined;
+  const view = viewOf(bytes);
+  return {
+    systemId: `${view.getBigInt64(0, true)}`,
+    isShutDown: view.getUint32(16, true) === 1,
+    checkpoint: Number(view.getBigUint64(32, true)),
+  };
 }
 
 /** The pages after a switch to the next segment are all zeros. */

@@ -56,6 +56,10 @@ export const questionTexts: readonly PlanQuestion[] = [
     'A volume would start empty, and its backup is a dump, which [you load after the deploy](restore.md#during-a-deploy).',
   ),
   planQuestion(
+    'rewind/SERVICE',
+    'The release removes or shortens `backup.rewind`, so Shoal no longer keeps all [the moments that it can restore](../guides/rewind.md) now.',
+  ),
+  planQuestion(
     'volume/NAME',
     'The project names an external volume that no node has. Its services would start with an empty one.',
   ),

@@ -31,6 +31,7 @@ async function deploy({
       return hangs ? await clock.sleep(600_000, inner) : found;
     }
     if (path.endsWith('/shop')) return { Volumes: after, Services: [{ ServiceName: 'db' }] };
+    if (body?.DryRun) return { Replay: { At: 'latest', LastCommit: '2026-01-01T11:59:40.5Z' } };
     if (path.endsWith('/restore')) seen.restores.push(`${body.Name}@${body.To}`);
     const Home = { Generation: 1, NodeID: 'n1', Since: '2026-01-01T12:00:00Z' };
     return {
@@ -80,6 +81,14 @@ test.each([
   const { restores, text } = await deploy(given);
   expect(restores).toEqual(['pg@n2']);
   expect(text).toContain('snapshot 4f1c09ab (1MiB) from 2026-01-01T07:00:00Z (5 hours ago)');
+});
+
+test.each([
+  [{ flags: { restore: true } }, ', and its log up to the commit of 2026-01-01T11:59:40.5Z'],
+  [{ typed: 'y' }, ', and its log'],
+])('the plan names the log after a base: %j', async (given, end) => {
+  const { planned, restores } = await deploy({ ...given, found: [{ ...snapshot, Base: true }] });
+  expect([planned.split('(5 hours ago)')[1], restores]).toEqual([end, ['pg@n2']]);
 });
 
 test.each([

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { formatRfc3339 } from '../../../../common/pure/time/rfc3339.ts';
 import { backupRepository } from '../../../../manager/backups/rules/backups.ts';
 import { afterReport } from '../../../../manager/backups/rules/log-state.ts';
 import { rewindTargets } from '../../../../manager/backups/rules/rewind.ts';
@@ -9,11 +10,13 @@ import { checkRewind } from '../../../../manager/controlapi/validate/rewind.ts';
 import { logProblems } from '../../../../manager/reports/problems/log-problems.ts';
 import { putRestore } from '../../../../manager/store/cluster-restore.ts';
 import { createOp, homeOf, putOp } from '../../../../manager/store/ops.ts';
+import { backupRepositoryId } from '../../../../manager/store/tables/backup-repositories.ts';
 import { newLogShipping } from '../../../../proto/gen/backups.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { newContainerSpec } from '../../../../proto/gen/specs.ts';
 import { admin, BackupsRig } from '../../../lib/manager/backups-rig.ts';
 import { volumeSpec } from '../../../lib/manager/homes-rig.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { RestoreRig } from '../../../lib/manager/restore-rig.ts';
 
 const dayMs = 86_400_000;
@@ -50,6 +53,41 @@ describe('the key', () => {
   test.each(['1d', ''])('is lowered to %j only by an admin', (rewind) => {
     expect(() => checkRewind(specOf(rewind), specOf('7d'), false)).toThrow('needs the admin role');
     expect(() => checkRewind(specOf(rewind), specOf('7d'), true)).not.toThrow();
+  });
+});
+
+describe('a plan', () => {
+  const db = (rewind, target = '/var/lib/postgresql') => ({
+    db: {
+      volumes: [{ type: 'volume', source: 'data', target }],
+      deploy: { labels: rewind && { 'shoal.backup.rewind': rewind } },
+    },
+  });
+  const project = { volumes: { data: { name: 'shop_data' } } };
+
+  test('says that the key needs a location and a PostgreSQL', async () => {
+    const rig = new ReleasesRig();
+    const warnings = async (services) =>
+      (await rig.plan(services, project)).Warnings.map(({ Message }) => Message).join();
+    expect(await warnings(db('7d'))).toContain('rewind has no effect until the cluster has a repo');
+    expect(await warnings(db('7d'))).not.toContain('except on PostgreSQL');
+    expect(await warnings(db('7d', '/files'))).toContain('except on PostgreSQL');
+  });
+
+  test('asks before it removes or shortens the key of a log that is shipped', async () => {
+    const rig = new ReleasesRig();
+    const questions = async (rewind) =>
+      (await rig.plan(db(rewind), project)).Questions.map(({ ID }) => ID);
+    await rig.deploy(db('7d'), project);
+    expect(await questions(undefined)).toEqual([]);
+    const spec = objects.newBackupRepositorySpec({ location: '/backups' });
+    const value = objects.newBackupRepository({ id: backupRepositoryId, spec });
+    rig.fixture.change({ ops: [createOp({ kind: 'backupRepository', value })] });
+    expect(await Promise.all([undefined, '1d', '8d'].map(questions))).toEqual([
+      ['rewind/db'],
+      ['rewind/db'],
+      [],
+    ]);
   });
 });
 
@@ -237,6 +275,29 @@ describe('a restore', () => {
     const { Consequences } = await rig.restore({ At: '2s ago' });
     expect(Consequences).toContain('These volumes stay as they are: uploads.');
     expect(staged(rig)).toStrictEqual({ data: rig.clock.wallMs() - 2000 });
+  });
+
+  test('is followed at once by a base, and until then the end of the log is refused', async () => {
+    const rig = await shop();
+    const commitMs = rig.clock.wallMs() - 1000;
+    rig.logEnd = { untilMs: commitMs - 1000 };
+    await rig.restore({ At: '2s ago' });
+    rig.logEnd = { commitMs, untilMs: commitMs + 1 };
+    const latest = () => rig.restore({ At: 'latest', DryRun: true });
+    await expect(latest()).rejects.toThrow(
+      `To get those writes, run "shoal volume restore data --at ${formatRfc3339(commitMs)}"`,
+    );
+    report(rig, { chain: 'b' });
+    await rig.pass(5000);
+    expect(bases(rig)).toEqual(['a', 'b']);
+    expect((await latest()).Replay.At).toBe('latest');
+  });
+
+  test('to the end can be repeated at once', async () => {
+    const rig = await shop();
+    rig.logEnd = { commitMs: rig.clock.wallMs() - 1000, untilMs: rig.clock.wallMs() };
+    await rig.restore({ At: 'latest' });
+    expect((await rig.restore({ At: 'latest' })).OperationID).not.toBe('');
   });
 
   test('of live data without a time replays nothing', async () => {
