@@ -167,11 +167,8 @@ export class RestoreStarter {
     const toEnd = async (member: SetMember): Promise<SetMember> => {
       const end = momentMs === 0 ? await findEnd(jobParts, node, member, signal) : undefined;
       if (end === undefined) return member;
-      refuseAbandoned(
-        view,
-        { ...member, command: restoreCommand(view, member.name, node.id) },
-        end,
-      );
+      const command = restoreCommand(view, member.name, node.id);
+      refuseAbandoned(view, { name: member.name, command }, end);
       replays.set(member.name, end.replay);
       return { ...member, snapshot: end.base };
     };

@@ -23,8 +23,14 @@ export function addKeyStep(cluster: Cluster, shops: readonly Shop[]): void {
       await shop.untilRestorable(addedMs);
 
       expect(await stateOf(shop)).toMatchObject({ start, slots: 'shoal_rewind' });
-      expect(await shop.shoal(`volume snapshots ${shop.volume}`)).toMatch(
-        /restore any moment\n {2}from \S+Z to \S+Z/,
+      // The listing shows a range once the log has a commit from after the base.
+      await shop.sql('create table customers ()');
+      await vi.waitFor(
+        async () =>
+          expect(await shop.shoal(`volume snapshots ${shop.volume}`)).toMatch(
+            /restore any moment\n {2}from \S+Z to \S+Z/,
+          ),
+        { ...patience, interval: 8000 },
       );
     });
     expect((await cluster.problems()).filter(({ Kind }) => Kind.startsWith('backup'))).toEqual([]);

@@ -78,7 +78,7 @@ export class Shop {
       async () => {
         const { text } = await this.#cluster.bed.host(1).api('GET', path);
         const { Log }: BackupStatus = JSON.parse(text);
-        expect(Date.parse(Log?.From ?? ''), text).toBeGreaterThan(afterMs);
+        expect(Date.parse(Log?.From ?? '')).toBeGreaterThan(afterMs);
       },
       { timeout: 180_000, interval: 1000 },
     );
