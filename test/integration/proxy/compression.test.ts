@@ -101,16 +101,29 @@ describe.each(['1.1', '2'])('over HTTP/%s', (version) => {
     expect(String(await buffer(reply.stream))).toBe(more.body ?? page);
   });
 
-  it.each(['W/"v1-compressed"', '"v1"'])('repeats the tag %s in a 304', async (etag) => {
+  it.each([
+    ['text/html', 'Accept-Encoding'],
+    ['multipart/byteranges; boundary=b', 'Accept-Encoding'],
+    ['video/mp4', undefined],
+  ])('gives a 206 of %s the Vary of its whole response', async (type, vary) => {
+    answer({ 'content-type': type }, { status: 206, body: 'a part' });
+    expect((await open({ range: 'bytes=0-5' })).headers.vary).toBe(vary);
+  });
+
+  it.each([
+    ['W/"v1-compressed"', 'W/"v1-compressed"'],
+    ['"v1-compressed"', 'W/"v1-compressed"'],
+    ['"v1"', '"v1"'],
+  ])('answers the tag %s with %s in a 304', async (sent, etag) => {
     serve = (response) => response.writeHead(304, { etag: '"v1"' }).end();
-    const { headers } = await open({ 'if-none-match': etag });
+    const { headers } = await open({ 'if-none-match': sent });
     expect(headers).toMatchObject({ etag, vary: 'Accept-Encoding' });
   });
 
   it.each(['if-match', 'if-none-match'])('gives the task its own tags in %s', async (name) => {
     serve = (response) => response.end(response.req.headers[name]);
-    const { stream } = await open({ [name]: 'W/"v1-compressed", W/"v2", "v3"' });
-    expect(String(await buffer(stream))).toBe('"v1", W/"v2", "v3"');
+    const { stream } = await open({ [name]: 'W/"v1-compressed", W/"v2", "v3", "v4-compressed"' });
+    expect(String(await buffer(stream))).toBe('"v1", W/"v2", "v3", "v4"');
   });
 
   it.each([

@@ -21,9 +21,10 @@ const acceptEncoding = /^accept-encoding:.*/gim;
 const varies = /^vary:(?:.*,)?[ \t]*(?:accept-encoding|\*)[ \t]*[,\r]/im;
 const strongTag = /^(etag:[ \t]*)"([^"\r]*)"/im;
 const tagCondition = /^if-(?:none-)?match:.*/gim;
-/** The mark tells a tag that the proxy has weakened from a task's own weak one. */
+/** The mark tells a tag that the proxy has weakened from a task's own. Some clients drop the `W/`. */
 const tagMark = '-compressed';
-const markedTag = new RegExp(`W/"([^"]*)${tagMark}"`, 'g');
+const markedTag = new RegExp(`(?:W/)?"([^"]*)${tagMark}"`, 'g');
+const severalRanges = /^content-type:[ \t]*multipart\/byteranges/im;
 const acceptRanges = /^accept-ranges:.*\r\n/gim;
 
 /** True if a response is compressed for some clients. */
@@ -66,10 +67,16 @@ export function encodedHead(head: ResponseHead, coding: Coding): ResponseHead {
   };
 }
 
-/** A 304 repeats the `ETag` and `Vary` of the response that the client has. Only the client's tag shows whether that was compressed. */
-export function notModifiedHead(head: ResponseHead, { fields }: RequestHead): ResponseHead {
+/**
+ * The head of a response that is compressed for no client. A 206 and a 304 repeat the `Vary` of the whole response.
+ * A 304 also repeats its `ETag`, and only the client's tag shows whether that response was compressed.
+ */
+export function plainHead(head: ResponseHead, { fields }: RequestHead): ResponseHead {
+  if (head.status === 206 && (textType.test(head.fields) || severalRanges.test(head.fields)))
+    return withVary(head);
+  if (head.status !== 304) return head;
   const tag = strongTag.exec(head.fields)?.[2];
-  const isMarked = tag !== undefined && fields.passed.includes(`W/"${tag}${tagMark}"`);
+  const isMarked = tag !== undefined && fields.passed.includes(`"${tag}${tagMark}"`);
   return withVary(isMarked ? { ...head, fields: withMarkedTag(head.fields) } : head);
 }
 

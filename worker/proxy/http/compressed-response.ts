@@ -3,7 +3,7 @@ import {
   encodedHead,
   isCompressible,
   minCompressedBytes,
-  notModifiedHead,
+  plainHead,
   withVary,
   type Coding,
 } from '../../dataplane/http/compression.ts';
@@ -69,7 +69,7 @@ export class CompressedResponse {
 
   respond(given: ResponseHead, request: RequestHead): void {
     if (!isCompressible(given)) {
-      this.#client.respond(given.status === 304 ? notModifiedHead(given, request) : given);
+      this.#client.respond(plainHead(given, request));
       return;
     }
     const head = withVary(given);
