@@ -413,10 +413,7 @@ export interface ContainerLogLine {
   readonly timestamp: string;
   /** The log driver's extra attributes, as URL-escaped `name=value,name=value`. */
   readonly details: string;
-  /**
-   * The line, including its newline. A line over 16 KiB arrives in parts, and only the last part
-   * has the newline.
-   */
+  /** The line with its newline. A line over `limits.logLineBytes` arrives in parts, and only the last has the newline. */
   readonly text: Uint8Array;
 }
 

@@ -264,7 +264,11 @@ export const limits = {
   engineLogConnections: 512,
   /** How long the engine may take to start sending a container's log. */
   engineLogMs: 10_000,
-  /** Size of one log frame. Engines split lines at 16 KiB, log drivers at 1 MB at most. */
+  /** The length at which the engine splits a long log line. */
+  engineLogCutBytes: 16_384,
+  /** The length up to which a node joins the pieces of a line again. */
+  logLineBytes: 262_144,
+  /** Size of one log frame. Log drivers split lines at 1 MB at most. */
   engineLogPieceBytes: 524_288,
   /** Size at which a worker sends a batch of log lines. It buffers one more batch meanwhile. */
   logBatchBytes: 32_768,
@@ -351,7 +355,7 @@ invariant(
   'a client must outlast the commit it waits for',
 );
 invariant(
-  limits.logBatchBytes + limits.engineLogPieceBytes < limits.rpcMessageBytes,
+  limits.logBatchBytes + limits.engineLogPieceBytes + limits.logLineBytes < limits.rpcMessageBytes,
   'a message must hold a batch and one piece more',
 );
 invariant(limits.blobSetBytes < limits.rpcMessageBytes, 'a set must fit a message to the leader');

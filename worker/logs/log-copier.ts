@@ -5,6 +5,7 @@ import type { ContainerDetails, EngineApi } from '../../common/ports/engine-api.
 import type { Log } from '../../common/ports/log.ts';
 import { excessOf } from '../../common/pure/host/disk-amount.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { limits } from '../../common/pure/limits.ts';
 import { parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { taskLabels } from '../../common/pure/docker/task-labels.ts';
 import { errorOf, orUndefined, unlessCode } from '../../common/run/failures.ts';
@@ -179,8 +180,9 @@ export class LogCopier implements LogKeeper {
         for (const line of lines) {
           text.add(line);
           engineBytes += line.text.length + lineOverheadBytes;
+          // The engine's `tail` counts each piece of a long line.
+          count += Math.ceil(line.text.length / limits.engineLogCutBytes) || 1;
         }
-        count += lines.length;
         first ||= text.first;
         if (text.bytes < segmentBytes) continue;
         const full = text;

@@ -6,8 +6,6 @@ import { type LogFrame, LogFrames } from '../../pure/logs/log-frames.ts';
 
 const space = 0x20;
 const newline = 0x0a;
-/** The length at which the engine splits a long log line. */
-const engineCutBytes = 16_384;
 const timeForm = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z $/;
 const timeFormBytes = 31;
 const decoder = new TextDecoder();
@@ -24,7 +22,38 @@ export function containerLogLines(
   chunks: AsyncIterable<Uint8Array>,
   tty: boolean,
 ): AsyncGenerator<readonly ContainerLogLine[], void> {
-  return tty ? terminalLines(chunks) : framedLines(chunks);
+  return joinedLines(tty ? terminalLines(chunks) : framedLines(chunks));
+}
+
+/** Joins the pieces of each long line. They have the same time, and lines of the other stream may come between them. */
+async function* joinedLines(
+  batches: AsyncIterable<readonly ContainerLogLine[]>,
+): AsyncGenerator<readonly ContainerLogLine[], void> {
+  const unfinished = new Map<string, ContainerLogLine[]>();
+  const finish = (source: string): ContainerLogLine[] => {
+    const pieces = unfinished.get(source) ?? [];
+    unfinished.delete(source);
+    return pieces[0] ? [{ ...pieces[0], text: concatBytes(pieces.map(({ text }) => text)) }] : [];
+  };
+  const add = (piece: ContainerLogLine): ContainerLogLine | ContainerLogLine[] => {
+    const { source, timestamp, text } = piece;
+    const isCut = text.length >= limits.engineLogCutBytes && text.at(-1) !== newline;
+    if (!isCut && !unfinished.has(source)) return piece;
+    // A container may end within a line, and start again.
+    const ended = unfinished.get(source)?.[0]?.timestamp === timestamp ? [] : finish(source);
+    const pieces = unfinished.getOrInsert(source, []);
+    pieces.push(piece);
+    // The driver `local` drops the newline of a line that was split.
+    if (!isCut && pieces.length > 1 && text.at(-1) !== newline)
+      pieces.push({ ...piece, text: Uint8Array.of(newline) });
+    const bytes = pieces.reduce((sum, one) => sum + one.text.length, 0);
+    return isCut && bytes < limits.logLineBytes ? ended : [...ended, ...finish(source)];
+  };
+  for await (const pieces of batches) {
+    const lines = pieces.flatMap(add);
+    if (lines.length > 0) yield lines;
+  }
+  if (unfinished.size > 0) yield [...unfinished.keys()].flatMap(finish);
 }
 
 async function* framedLines(
@@ -74,7 +103,7 @@ function pieceEnd(bytes: Uint8Array): number | undefined {
   const textStart = bytes.indexOf(space, bytes.indexOf(space) + 1) + 1;
   if (textStart === 0) return undefined;
   const lineEnd = bytes.indexOf(newline, textStart) + 1;
-  const cut = textStart + engineCutBytes;
+  const cut = textStart + limits.engineLogCutBytes;
   if (lineEnd > 0 && lineEnd <= cut) return lineEnd;
   const next = new TextDecoder('latin1').decode(bytes.subarray(cut, cut + timeFormBytes));
   if (timeForm.test(next)) return cut;

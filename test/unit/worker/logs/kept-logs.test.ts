@@ -202,6 +202,14 @@ test('a rotation and a hurried copy are recorded as losses', async () => {
   ]);
 });
 
+test("a hurried copy notices its limit, which counts the engine's pieces", async () => {
+  const node = nodeOn();
+  const texts = [...Array.from({ length: 19_997 }, () => 'x\n'), `${'x'.repeat(40_000)}\n`];
+  const lines = () => [texts.map((text, index) => line(index + 1, text))];
+  await node.keep('a', lines, { urgency: 'hurried' });
+  expect(await node.losses()).toEqual([['only the last 20000 lines were kept', 1]]);
+});
+
 test('nothing is kept of a remote log driver, or of a purged stack', async () => {
   const node = nodeOn();
   node.content.topology.logPurges = [{ stack: 'shop', revision: 5 }];

@@ -12,6 +12,7 @@ import { engineContract, type ContractWorld } from '../../../../lib/worker/engin
 import { FakeEngine } from '../../../../lib/fakes/engine/fake-engine.ts';
 import { serveFakeEngine, type FakeDockerd } from '../../../../lib/fakes/engine/serve.ts';
 import { fakeWebImage, webImage } from '../../../../lib/fakes/engine/web-image.ts';
+import { busyboxImage, loadBusyboxImage } from '../../../lib/busybox-image.ts';
 import { startDockerd, type Dockerd } from '../../../lib/dockerd.ts';
 import { loadTestImage } from '../../../lib/test-image.ts';
 
@@ -47,6 +48,42 @@ describe('on a real engine', () => {
   });
 
   engineContract(() => worldOf(engine, dockerd.socketPath));
+
+  it.each([
+    ['json-file', false],
+    ['local', false],
+    ['json-file', true],
+  ])('joins the long lines of the driver %s, with a terminal: %s', async (Type, tty) => {
+    await loadBusyboxImage(dockerd.socketPath);
+    const script = [
+      'say() { head -c $2 /dev/zero | tr "\\0" $1; sleep 0.1; }',
+      tty
+        ? 'say a 20000; say b 20000; echo'
+        : 'say a 20000; say e 20000 >&2; say b 20000; echo >&2; sleep 0.1; echo',
+      'say c 16384; echo; say d 300000; echo; say f 20000',
+    ].join('\n');
+    const body = { Image: busyboxImage, Entrypoint: ['sh', '-c', script], Tty: tty };
+    const HostConfig = { NetworkMode: 'none', LogConfig: { Type } };
+    const { Id } = await engine.createContainer(`${Type}-${tty}`, { ...body, HostConfig }, signal);
+    await engine.startContainer(Id, signal);
+    const all = { stdout: true, stderr: true, since: '', tail: undefined, tty };
+    for (const follow of [true, false]) {
+      const batches = await engine.containerLogs(Id, { ...all, follow }, signal);
+      const lines = (await Array.fromAsync(batches)).flat().map(({ source, text }) => {
+        const runs = String(Buffer.from(text)).replaceAll('\r', '');
+        return `${source} ${runs.replaceAll(/(\w)\1+/g, (run, one) => one + run.length)}`;
+      });
+      expect(lines).toEqual([
+        ...(tty ? [] : ['stderr e20000\n']),
+        'stdout a20000b20000\n',
+        'stdout c16384\n',
+        'stdout d262144',
+        'stdout d37856\n',
+        // Docker 20.10 ends a followed log before it has stored an unfinished line's last piece.
+        follow ? expect.stringMatching(/^stdout f(16384|20000\n)$/) : 'stdout f20000\n',
+      ]);
+    }
+  });
 });
 
 describe('on the fake engine behind a socket', () => {

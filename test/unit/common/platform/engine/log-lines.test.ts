@@ -75,6 +75,53 @@ describe('frames', () => {
   });
 });
 
+describe('the pieces of a long line', () => {
+  const later = time.replace('01.5', '02.5');
+  const piece = (letter) => letter.repeat(16_384);
+  /** Writes a run of one letter as the letter and its count. */
+  const short = async (...frames) =>
+    (await read(concatBytes(frames), false, 5000)).map((line) =>
+      line.replaceAll(/([a-z])\1{9,}/g, (run, letter) => `${letter}${run.length}`),
+    );
+
+  test('are joined for each stream', async () => {
+    expect(
+      await short(
+        frame(1, `${time}  ${piece('a')}`),
+        frame(2, `${later}  between\n`),
+        frame(2, `${later}  ${piece('e')}`),
+        frame(1, `${time}  ${piece('b')}`),
+        frame(2, `${later}  \n`),
+        frame(1, `${time}  .\n`),
+      ),
+    ).toEqual([
+      `stderr ${later}||between\n`,
+      `stderr ${later}||e16384\n`,
+      `stdout ${time}||a16384b16384.\n`,
+    ]);
+  });
+
+  test('are not lost if the container ends within the line', async () => {
+    expect(
+      await short(
+        frame(1, `${time}  ${piece('a')}`),
+        frame(1, `${later}  started\n`),
+        frame(2, `${later}  ${piece('e')}`),
+      ),
+    ).toEqual([`stdout ${time}||a16384`, `stdout ${later}||started\n`, `stderr ${later}||e16384`]);
+  });
+
+  test('end with a newline, which the driver local drops', async () => {
+    const frames = [frame(1, `${time}  ${piece('a')}`), frame(1, `${time}  .`)];
+    expect(await short(...frames)).toEqual([`stdout ${time}||a16384.\n`]);
+  });
+
+  test('are joined up to a limit', async () => {
+    const frames = Array.from({ length: 20 }, () => frame(1, `${time}  ${piece('a')}`));
+    expect(await short(...frames)).toEqual([`stdout ${time}||a262144`, `stdout ${time}||a65536`]);
+  });
+});
+
 describe('the output of a terminal', () => {
   test('is cut into its lines wherever the stream is cut', async () => {
     const stream = new TextEncoder().encode(`${time}  one two\r\n${time} a=b \r\n${time}  prompt$`);
@@ -87,7 +134,7 @@ describe('the output of a terminal', () => {
     }
   });
 
-  test('has long lines in the pieces that the engine made of them', async () => {
+  test('has its long lines joined', async () => {
     const cut = 'x'.repeat(16_384);
     const stream = new TextEncoder().encode(
       `${time}  ${cut}${time}  ${cut}${time}  end\r\n${time}  next\r\n`,
@@ -95,7 +142,7 @@ describe('the output of a terminal', () => {
     for (const size of [1000, 16_383, 16_450, 65_536]) {
       const lines = await read(stream, true, size);
       expect(lines.map((line) => line.length)).toEqual(
-        [cut, cut, 'end\r\n', 'next\r\n'].map((text) => `stdout ${time}||${text}`.length),
+        [`${cut}${cut}end\r\n`, 'next\r\n'].map((text) => `stdout ${time}||${text}`.length),
       );
     }
   });
