@@ -18,8 +18,8 @@ export function formerSecret(
   const earlier = view
     .servicesWithRoutes()
     .filter(({ current }) => hostsOf(current.spec).includes(host))
-    .flatMap(({ id, previous }) => [
-      previous,
+    .flatMap(({ id, previous, earlier }) => [
+      earlier ?? previous,
       ...view.tasksOfService(id).map(({ revision }) => revision),
     ])
     .flatMap((revision) => revision?.spec ?? []);

@@ -13,12 +13,12 @@ type Version = readonly [name: string, spec: ServiceSpec];
 /** @throws ShoalError `notFound` if the service has no such version */
 export function compareSpecs(
   view: StoreView,
-  { current, previous }: ServiceRow,
+  { current, previous, earlier = previous }: ServiceRow,
   range: SpecRange,
 ): SpecComparison {
   const released = releasedSpecs(view, current.spec);
   const specs = new Map(released);
-  if (previous !== undefined) specs.set('previous', previous.spec);
+  if (earlier && earlier.version !== current.version) specs.set('previous', earlier.spec);
   specs.set('current', current.spec);
   const versions = [...specs.keys()];
   const specOf = (version: string): ServiceSpec => {

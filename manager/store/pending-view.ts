@@ -77,7 +77,7 @@ export class PendingView extends TableView implements StoreView, OpLookup {
   add(set: PendingSet): Refusal | undefined {
     this.#follow();
     const version = this.#base.revision + this.#sets.size + 1;
-    const at = { revision: version, clusterMs: this.#base.clusterMs };
+    const at = { revision: version, clusterMs: this.#base.clusterMs, level: this.level };
     const evaluation = evaluateSet(this, set, at);
     if (evaluation.kind === 'refused') return evaluation.refusal;
     this.#sets.set(set.id, set);

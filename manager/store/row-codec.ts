@@ -19,5 +19,6 @@ export function encodeRowRecord(table: DescribedTable, row: AnyRow): Row {
     versions,
     updatedAtMs: row.updatedAtMs,
     previousSpecVersion: 'previous' in row ? (row.previous?.version ?? 0) : 0,
+    earlierSpecVersion: 'earlier' in row ? (row.earlier?.version ?? 0) : 0,
   };
 }

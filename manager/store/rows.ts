@@ -94,6 +94,11 @@ export interface ServiceRow {
   readonly current: SpecRevisionRow;
   /** The revision before it, if there was one. */
   readonly previous: SpecRevisionRow | undefined;
+  /**
+   * Set if `current` has only stopped, started or restarted the service. It is the revision that a rollback restores
+   * instead of `previous`, or `current` itself if there is none.
+   */
+  readonly earlier: SpecRevisionRow | undefined;
   readonly endpoint: ServiceEndpoint | undefined;
   readonly lifecycle: ServiceLifecycle | undefined;
   readonly placement: ServicePlacement | undefined;

@@ -1,7 +1,7 @@
 import type { ServiceId } from '../../common/pure/ids.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { contentChecksum, mix, numberSum, textSum } from './checksum.ts';
-import type { SpecRevisionRow } from './rows.ts';
+import type { ServiceRow, SpecRevisionRow } from './rows.ts';
 import { Table } from './table.ts';
 
 /** Newest spec revisions of a service that are kept even if no task runs them. */
@@ -19,18 +19,17 @@ interface Kept {
 
 /**
  * Stores each service's spec revisions once. It retains the newest `maxSpecRevisions`
- * (including the current and previous one) and any that tasks reference. For a deleted service it
- * retains only the latter.
+ * (including the current and previous one), the service's `earlier` one, and any that tasks reference.
+ * For a deleted service it retains only the latter.
  */
 export class SpecRevisions {
-  readonly #isThere: (id: ServiceId) => boolean;
+  readonly #serviceOf: (id: ServiceId) => ServiceRow | undefined;
   /** Each service's newest revision, the head of a linked list. Most services have only one. */
   readonly #newest = new Table<Kept>();
   #sum = 0;
 
-  /** @param isThere returns whether the service currently exists */
-  constructor(isThere: (id: ServiceId) => boolean) {
-    this.#isThere = isThere;
+  constructor(serviceOf: (id: ServiceId) => ServiceRow | undefined) {
+    this.#serviceOf = serviceOf;
   }
 
   /** The 32-bit checksum of all retained revisions. */
@@ -71,13 +70,15 @@ export class SpecRevisions {
     if (kept.tasks === 0) this.prune(row.serviceId);
   }
 
-  /** Drops the service's revisions that are neither recent nor referenced by a task. */
+  /** Drops the service's revisions that are neither recent nor referenced. */
   prune(id: ServiceId): void {
-    let spared = this.#isThere(id) ? maxSpecRevisions : 0;
+    const service = this.#serviceOf(id);
+    let spared = service ? maxSpecRevisions : 0;
     const left: Kept[] = [];
     for (let kept = this.#newest.get(id); kept !== undefined; kept = kept.older) {
       spared -= 1;
-      if (kept.tasks === 0 && spared < 0) this.#sum = (this.#sum - kept.sum) | 0;
+      const isUsed = kept.tasks > 0 || kept.row.version === service?.earlier?.version;
+      if (!isUsed && spared < 0) this.#sum = (this.#sum - kept.sum) | 0;
       else left.push(kept);
     }
     let newest: Kept | undefined;

@@ -46,7 +46,7 @@ export class State extends TableView implements StoreView {
   outcomeSum = 0;
   readonly timeline: Timeline = new Timeline();
   readonly claims: ClaimTable = new ClaimTable();
-  readonly revisions: SpecRevisions = new SpecRevisions((id) => this.service(id) !== undefined);
+  readonly revisions: SpecRevisions = new SpecRevisions((id) => this.service(id));
   /** All tables except tasks. */
   readonly #tables = new Map<TableName, IndexedRows>(
     tables

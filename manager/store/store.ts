@@ -191,7 +191,8 @@ export class Store {
         outcome: { kind: 'done', revision: state.revision },
         repeated: false,
       };
-    const at = { revision: state.revision + this.#step(set), clusterMs: state.clusterMs };
+    const { clusterMs, level } = state;
+    const at = { revision: state.revision + this.#step(set), clusterMs, level };
     const evaluation = evaluateSet(state, set, at);
     if (evaluation.kind === 'refused') return this.#refuse(set, evaluation.refusal);
     state.commit(evaluation.effect, at);

@@ -10,6 +10,8 @@ export interface Stamp {
   readonly revision: number;
   /** Cluster time of the set. */
   readonly clusterMs: number;
+  /** The cluster level before the set. */
+  readonly level: number;
 }
 
 /** The properties that rows of all tables have. */

@@ -2692,6 +2692,8 @@ export interface Row {
   readonly previousSpecVersion: number;
   /** Replaces `object` for the tables of level 2 and later. */
   readonly later: Create | undefined;
+  /** The version of `ServiceRow.earlier`; 0 = none. Never set below level 8. */
+  readonly earlierSpecVersion: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2704,6 +2706,7 @@ export function newRow(fields: Partial<Row> = {}): Row {
     updatedAtMs: fields.updatedAtMs ?? 0,
     previousSpecVersion: fields.previousSpecVersion ?? 0,
     later: fields.later,
+    earlierSpecVersion: fields.earlierSpecVersion ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2773,10 +2776,11 @@ export function writeRow(writer: Writer, value: Row): void {
     writeCreate(writer, value.later);
     writer.finish(mark);
   }
+  if (value.earlierSpecVersion !== 0) writer.uint64(680, value.earlierSpecVersion, 'Row.earlierSpecVersion');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const rowFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const rowFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 85];
 
 export function readRow(reader: Reader): Row {
   const value: Draft<Row> = {
@@ -2785,6 +2789,7 @@ export function readRow(reader: Reader): Row {
     updatedAtMs: 0,
     previousSpecVersion: 0,
     later: undefined,
+    earlierSpecVersion: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2844,6 +2849,9 @@ export function readRow(reader: Reader): Row {
         reader.leave(outerEnd);
         break;
       }
+      case 680:
+        value.earlierSpecVersion = reader.uint64('earlierSpecVersion');
+        break;
       default:
         unknown = reader.skip(tag, rowFields, unknown);
     }

@@ -51,6 +51,8 @@ export const featureLevel = {
   backupSets: 8,
   /** A PostgreSQL's log is shipped, and a restore replays it. */
   rewind: 8,
+  /** A stop, a start or a restart of a service keeps the spec that a rollback restores. */
+  keptPrevious: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

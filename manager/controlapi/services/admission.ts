@@ -10,6 +10,7 @@ import {
   newGroupSettings,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
+import { previousRevision } from '../../specs/services/previous-revision.ts';
 import { sharesOf } from '../../specs/services/shares.ts';
 import { shortName, stackOf } from '../../stacks/rules/stack.ts';
 import { hashesOf } from '../../volumes/rules/file-trees.ts';
@@ -126,8 +127,8 @@ export function admitService(
   const specChange = { id, before, after: spec };
   const route = guardRoute(view, specChange, parts.outgoingIds);
   const unpins = isAlone && !isBack ? unpinOps(view, spec, before) : [];
-  const kept =
-    request.kind === 'rollback' && row?.previous ? keptGuardNames(row.previous.spec, spec) : [];
+  const target = request.kind === 'rollback' && row && previousRevision(row);
+  const kept = target ? keptGuardNames(target.spec, spec) : [];
   const change = {
     reason: row && !isBack ? serviceUpdateReason(row, spec) : `service ${request.kind}`,
     reads: [...write.reads, ...networks.reads, ...secretReads(view, spec), ...route.reads],

@@ -14,9 +14,9 @@ export function neededSpecs(view: StoreView): readonly ServiceSpec[] {
 }
 
 export function serviceSpecs(view: StoreView): readonly ServiceSpec[] {
-  return view.services().flatMap(({ id, current, previous }) => {
+  return view.services().flatMap(({ id, current, previous, earlier = previous }) => {
     const live = view.tasksOfService(id).filter((task) => !isTerminal(task));
-    const revisions = new Set([current, previous, ...live.map(({ revision }) => revision)]);
+    const revisions = new Set([current, earlier, ...live.map(({ revision }) => revision)]);
     return [...revisions].flatMap((revision) => revision?.spec ?? []);
   });
 }

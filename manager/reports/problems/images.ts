@@ -43,7 +43,7 @@ function findingOf(view: StoreView, service: ServiceRow): Finding | undefined {
     nodeIds: previous.nodeIds,
     subject,
     cause: `${name} cannot be rolled back, because ${previous.cause}`,
-    remedy: `${previous.otherwise}give up that version with "shoal service update --force ${name}", which replaces its tasks`,
+    remedy: `${previous.otherwise}give up that version with "shoal service update ${name}", which changes nothing else`,
   };
 }
 

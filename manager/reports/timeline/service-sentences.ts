@@ -9,7 +9,8 @@ import { leftOut, type Sentence } from './codes.ts';
 import { writesServiceSpec, type History } from './history.ts';
 import { resumes, unchanged } from './reasons.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
-import { isSameSpec, serviceChanges } from './spec-changes.ts';
+import { isSameSpec } from '../../store/earlier-spec.ts';
+import { serviceChanges } from './spec-changes.ts';
 
 const specVerbs: ReadonlyMap<string, Sentence> = new Map([
   ['service create', { code: 'service-create', text: 'created' }],

@@ -1,9 +1,7 @@
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
-import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import { filesLabel } from '../../../common/pure/labels/labels.ts';
 import { shortList } from '../../../common/pure/text/phrases.ts';
 import {
-  encodeServiceSpec,
   nodeAvailabilityName,
   nodeRoleName,
   portProtocolName,
@@ -36,19 +34,6 @@ export function serviceChanges(before: ServiceSpec, after: ServiceSpec): readonl
       .map((field) => `${field.replaceAll(/[A-Z]/g, ' $&').toLowerCase()} changed`),
     ...(canonical(forceOf(before)) === canonical(forceOf(after)) ? [] : ['forced']),
   ];
-}
-
-/** Ignores what admission derives from the caller's role and from the running tasks. */
-export function isSameSpec(one: ServiceSpec, other: ServiceSpec): boolean {
-  const bytes = (spec: ServiceSpec): Uint8Array =>
-    encodeServiceSpec({
-      ...spec,
-      operatorVolumes: [],
-      operatorShares: false,
-      barredProxies: [],
-      volumes: spec.volumes && { ...spec.volumes, firstSlot: 0 },
-    });
-  return equalBytes(bytes(one), bytes(other));
 }
 
 /** Summarises the difference between two node specs. */

@@ -7,7 +7,7 @@ import {
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
 import type { ProjectService } from '../../../proto/ports/stack-api.ts';
-import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
+import { isSameSpec } from '../../store/earlier-spec.ts';
 import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';

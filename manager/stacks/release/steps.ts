@@ -24,11 +24,10 @@ import { createOp } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { isSameSpec } from '../../reports/timeline/spec-changes.ts';
+import { isSameSpec, isStopLabel } from '../../store/earlier-spec.ts';
 import { dormantLabelsOf } from '../../specs/services/label-sets.ts';
 import { admitService, type AdmissionParts } from '../../controlapi/services/admission.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
-import { VerbLabel } from '../../../common/pure/labels/labels.ts';
 import { withTried } from '../../images/updates/rules/checks.ts';
 import { loginsInUse, withHeldGuards, withNewGuards } from './rules/guards.ts';
 import { returnOps } from '../rollback/rules/returnable.ts';
@@ -142,9 +141,7 @@ function keepingSuccessorsPorts({ view, release }: Scope, old: ServiceSpec): Ser
 
 /** A service that the user has stopped during the release stays stopped. */
 function keepingStop(before: ServiceSpec, { labels }: ServiceSpec): ServiceSpec {
-  const marks = [...labels].filter(
-    ([key]) => key === VerbLabel.stopped || key === VerbLabel.stopTimeout,
-  );
+  const marks = [...labels].filter(isStopLabel);
   return { ...before, labels: new Map([...before.labels, ...marks]) };
 }
 

@@ -43,7 +43,7 @@ import { imageOf } from '../../images/rules/image-fetch.ts';
 import { withImage } from '../plan/images.ts';
 import { goalOfRelease } from './rollback.ts';
 import { volumeRow, volumesOfService } from '../../volumes/rules/users.ts';
-import { isSameUnforced } from '../release/rules/exemptions.ts';
+import { isSameUnforced } from '../../store/earlier-spec.ts';
 import { stopsStack } from '../rules/data-hold.ts';
 import { unsavedDataWarning } from '../../backups/rules/unsaved-data.ts';
 import { lacksApplication, partsThatRan } from '../checkpoints/rules/held.ts';

@@ -13,6 +13,8 @@ import {
   routesKey,
 } from '../buckets.ts';
 import { dependenciesOf, dependentsKey } from '../dependency-label.ts';
+import { earlierAfter } from '../earlier-spec.ts';
+import { hasFeature } from '../levels.ts';
 import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
 import type { ServiceRow } from '../rows.ts';
 import { shareTask } from '../shared-task.ts';
@@ -99,7 +101,7 @@ export const services: TableDescription<ServiceRow, Service> = {
     const serviceId = asId<'service'>(message.id);
     const current = { serviceId, version: at.revision, spec, writtenAtMs: at.clusterMs };
     const stamped = { ...message, job: message.job && withRunTimes(message.job, at.clusterMs) };
-    return serviceRow(stamped, { current, previous: undefined }, createdStamps(message, at));
+    return serviceRow(stamped, { current }, createdStamps(message, at));
   },
   restore(message, record, lookup) {
     const id = asId<'service'>(message.id);
@@ -107,7 +109,8 @@ export const services: TableDescription<ServiceRow, Service> = {
     const previous = lookup.specRevision(id, record.previousSpecVersion);
     if (current === undefined || (previous === undefined && record.previousSpecVersion !== 0))
       return undefined;
-    return serviceRow(message, { current, previous }, restoredStamps(message, record));
+    const earlier = lookup.specRevision(id, record.earlierSpecVersion);
+    return serviceRow(message, { current, previous, earlier }, restoredStamps(message, record));
   },
   toMessage: ({
     id,
@@ -146,7 +149,7 @@ function groupKeys({ group, oneOff }: ServiceSpec): readonly string[] {
 
 function serviceRow(
   message: Service,
-  { current, previous }: Pick<ServiceRow, 'current' | 'previous'>,
+  { current, previous, earlier }: Pick<ServiceRow, 'current'> & Partial<ServiceRow>,
   stamps: RowStamps,
 ): ServiceRow {
   return {
@@ -155,6 +158,7 @@ function serviceRow(
     updatedAtMs: stamps.updatedAtMs,
     current,
     previous,
+    earlier,
     endpoint: message.network,
     lifecycle: message.lifecycle,
     placement: message.placement,
@@ -183,10 +187,12 @@ function putServiceSpec(service: ServiceRow, spec: ServiceSpec, at: Stamp): Serv
     spec,
     kept.map((revision) => revision.spec),
   );
+  const current = { serviceId, version: at.revision, spec: shared, writtenAtMs: at.clusterMs };
   return {
     ...service,
-    current: { serviceId, version: at.revision, spec: shared, writtenAtMs: at.clusterMs },
+    current,
     previous: service.current,
+    earlier: hasFeature(at, 'keptPrevious') ? earlierAfter(service, current) : undefined,
     updatedAtMs: at.clusterMs,
   };
 }

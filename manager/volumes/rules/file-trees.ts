@@ -19,9 +19,10 @@ export function hashesOf(spec: ServiceSpec | undefined): readonly string[] {
 
 /** The trees of every spec that runs or can be rolled back to, and the pending seeds. */
 export function treesInUse(view: StoreView): ReadonlySet<string> {
-  const ofServices = view.rows(Table.services).flatMap(({ id, current, previous }) => {
+  const ofServices = view.rows(Table.services).flatMap((service) => {
+    const { id, current, previous, earlier = previous } = service;
     const running = view.tasksOfService(id).filter((task) => !isTerminal(task));
-    return [current.spec, previous?.spec, ...new Set(running.map(({ revision }) => revision.spec))];
+    return [current.spec, earlier?.spec, ...new Set(running.map(({ revision }) => revision.spec))];
   });
   const ofReleases = view
     .rows(Table.releaseParts)

@@ -102,7 +102,7 @@ function lossSteps(cluster: Cluster, project: Project): void {
     await build('3');
     const kinds = async () => (await cluster.problems()).map(({ Kind }) => Kind);
     expect(await kinds()).toEqual(['rollback-image-missing']);
-    await shoal('service', 'update', '--force', 'pruned_app');
+    await shoal('service', 'update', 'pruned_app');
     expect(await kinds()).toEqual([]);
   });
 

@@ -29,6 +29,7 @@ import type { TimeMap } from '../../../manager/store/time/stored-times.ts';
 import { stepAll } from './stepped.ts';
 import type { StackRow } from '../../../manager/store/tables/stacks.ts';
 import { activeRelease, stackOf } from '../../../manager/stacks/rules/stack.ts';
+import { previousRevision } from '../../../manager/specs/services/previous-revision.ts';
 import { VerbLabel } from '../../../common/pure/labels/labels.ts';
 
 /**
@@ -248,9 +249,11 @@ export class RolloutRules {
     // If the manager started from a snapshot, the checker may not know the rollback's target spec.
     if (begun > 0 && target === undefined) return;
     const wanted = target ?? this.#beforeStop(before) ?? before.previous?.spec;
-    const isSame =
-      wanted !== undefined &&
-      equalBytes(encodeServiceSpec(wanted), encodeServiceSpec(after.current.spec));
+    // A user's rollback passes over restarts. That of a release has the same status.
+    const shown = isByHand ? previousRevision(before)?.spec : undefined;
+    const isSame = [wanted, shown].some(
+      (spec) => spec && equalBytes(encodeServiceSpec(spec), encodeServiceSpec(after.current.spec)),
+    );
     const { name } = after.current.spec;
     if (!isSame) this.#complain('T7', `rollback of ${name} does not lead to what it was before`);
   }

@@ -25,8 +25,8 @@ export function* planSpares(view: StoreView): Steps<SparePlan> {
   for (const service of view.services()) {
     const tasks = view.tasksOfService(service.id).filter(isLive);
     const byRevision = Map.groupBy(tasks, ({ revision }) => revision);
-    const { current, previous = current } = service;
-    for (const revision of new Set([current, previous, ...byRevision.keys()])) {
+    const { current, previous = current, earlier = previous } = service;
+    for (const revision of new Set([current, earlier, ...byRevision.keys()])) {
       const image = pinnedImage(view, revision.spec);
       const users = plan.users.get(image) ?? [];
       for (const task of byRevision.get(revision) ?? []) if (isUp(task)) users.push(task);

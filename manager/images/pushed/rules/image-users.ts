@@ -11,10 +11,10 @@ export function imageUsers(
   options?: Parameters<typeof keptSpecs>[1],
 ): ReadonlyMap<string, readonly string[]> {
   const users = new Map<string, string[]>();
-  for (const { id, current, previous } of view.services()) {
+  for (const { id, current, previous, earlier = previous } of view.services()) {
     // After two stalled updates, tasks still run a revision that is older than both.
     const live = view.tasksOfService(id).filter((task) => !isTerminal(task));
-    const revisions = new Set([current, previous, ...live.map(({ revision }) => revision)]);
+    const revisions = new Set([current, earlier, ...live.map(({ revision }) => revision)]);
     const images = [...revisions].flatMap((revision) => {
       const container = revision?.spec.task?.container;
       return container?.pushedImage === true ? [container.image] : [];

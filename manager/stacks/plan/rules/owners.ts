@@ -58,6 +58,6 @@ export function mayUseTree(view: StoreView, scope: StackScope | undefined, hash:
 export function storedSpecs(view: StoreView): readonly ServiceSpec[] {
   const running = view
     .services()
-    .flatMap(({ current, previous }) => [current, previous ?? current]);
+    .flatMap(({ current, previous, earlier }) => [current, earlier ?? previous ?? current]);
   return [...new Set(running.map(({ spec }) => spec)), ...keptSpecs(view, { withRemoved: false })];
 }

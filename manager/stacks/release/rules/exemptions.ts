@@ -1,7 +1,7 @@
 // Decides which exits of a service do not fail a release, because Compose would not mind them either.
 import { PartAction, type Release } from '../../../../proto/gen/objects.ts';
-import { RestartCondition, type ServiceSpec } from '../../../../proto/gen/specs.ts';
-import { isSameSpec } from '../../../reports/timeline/spec-changes.ts';
+import { RestartCondition } from '../../../../proto/gen/specs.ts';
+import { isSameUnforced } from '../../../store/earlier-spec.ts';
 import { lastExitOf } from '../../../specs/tasks/exits.ts';
 import { hasCrashed, hasHealthCheck, mustStayUp } from '../../../specs/tasks/serving.ts';
 import type { TaskRow } from '../../../store/rows.ts';
@@ -83,14 +83,6 @@ export function isFailedOneShot(view: StoreView, part: PartRow, startedAtMs: num
 function keepsSpec({ before, spec: { action, service } }: PartRow): boolean {
   if (action === PartAction.partUnchanged) return true;
   return before !== undefined && service !== undefined && isSameUnforced(before, service);
-}
-
-export function isSameUnforced(one: ServiceSpec, other: ServiceSpec): boolean {
-  return isSameSpec(unforced(one), unforced(other));
-}
-
-function unforced(spec: ServiceSpec): ServiceSpec {
-  return { ...spec, task: spec.task && { ...spec.task, forceUpdate: 0, forceUpdateDigits: '' } };
 }
 
 function wasFailingAt(task: TaskRow, atMs: number): boolean {

@@ -10,7 +10,7 @@ import { maxSpecRevisions } from '../../../../manager/store/spec-revisions.ts';
 
 test('a cut shows the revisions of its moment', () => {
   const serviceId = asId<'service'>('web');
-  const revisions = new SpecRevisions(() => true);
+  const revisions = new SpecRevisions(() => ({}));
   const add = (version: number): SpecRevisionRow => {
     const row = { serviceId, version, spec: newServiceSpec(), writtenAtMs: version };
     revisions.add(row);
