@@ -4857,7 +4857,7 @@ export interface ImageVersion {
   readonly buildKeys: readonly string[];
   /** The stack that it was pushed for, if any. */
   readonly stack: string;
-  /** A stack token has pushed it, so the tag means this version only in that stack. */
+  /** An operator or a stack token has pushed it, so the tag means this version only in that stack. */
   readonly isConfined: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -20,7 +20,7 @@ export interface ListedImage {
   readonly Own?: boolean | undefined;
   /** The stack that it was pushed for. */
   readonly Stack?: string | undefined;
-  /** True if a stack token has pushed it, so that only `Stack` can run it. */
+  /** True if an operator or a stack token has pushed it, so that only `Stack` can run it. */
   readonly Confined?: boolean | undefined;
   readonly Platform: Partial<Record<'OS' | 'Architecture', string | undefined>>;
   readonly Size: number;

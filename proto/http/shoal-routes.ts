@@ -363,22 +363,22 @@ export const shoalRoutes = {
     readonly images.ListedImage[],
     { query?: { stack?: string } }
   >,
-  /** Pushes the image in an archive of `docker save`, and ignores the archive's tags. `id` is the digest of its config. An operator's stack token may call it too. */
-  'POST /shoal/stacks/:name/images': admin as Route<
+  /** Pushes the image in an archive of `docker save`, and ignores the archive's tags. `id` is the digest of its config. */
+  'POST /shoal/stacks/:name/images': operator as Route<
     AsyncIterable<images.PushLine>,
     { query: { tag: string; id: string }; body: Uint8Array }
   >,
-  /** Says which layers of an image an upload must have. It moves no tag. An operator's stack token may call it too. */
-  'POST /shoal/images/layers/find': admin as Post<images.LayerQuery, images.MissingLayers>,
-  /** Lists the parts of the layers that the wanted ones replace, so that a client can send deltas. An operator's stack token may call it too. */
-  'POST /shoal/images/layers/index': admin as Post<images.BaseQuery, Uint8Array>,
-  /** Stores layers of an image for an hour, so that its push can leave them out. It moves no tag. An operator's stack token may call it too. */
-  'POST /shoal/images/layers/stage': { ...admin, status: 204 } as Route<
+  /** Says which layers of an image an upload must have. It moves no tag. */
+  'POST /shoal/images/layers/find': operator as Post<images.LayerQuery, images.MissingLayers>,
+  /** Lists the parts of the layers that the wanted ones replace, so that a client can send deltas. */
+  'POST /shoal/images/layers/index': operator as Post<images.BaseQuery, Uint8Array>,
+  /** Stores layers of an image for an hour, so that its push can leave them out. It moves no tag. */
+  'POST /shoal/images/layers/stage': { ...operator, status: 204 } as Route<
     void,
     { query: { tag: string; id: string; stack?: string }; body: Uint8Array }
   >,
-  /** Pushes an image as its missing layers. `id` is the digest of its config. An operator's stack token may call it too. */
-  'POST /shoal/images/layers': admin as Route<
+  /** Pushes an image as its missing layers. `id` is the digest of its config. */
+  'POST /shoal/images/layers': operator as Route<
     AsyncIterable<images.PushLine>,
     { query: { tag: string; id: string; stack?: string; copies?: string }; body: Uint8Array }
   >,
@@ -391,7 +391,7 @@ export const shoalRoutes = {
   >,
   /** Finds the image that was built for the stack from the same inputs. It changes nothing. */
   'POST /shoal/stacks/:name/builds/find': operator as Post<builds.BuildQuery, builds.FoundBuild>,
-  /** Makes a pushed version the newest of its tag, and stores the key of its build. A change needs the admin role or a stack token. */
+  /** Makes a pushed version the newest of its tag, and stores the key of its build. */
   'POST /shoal/stacks/:name/builds/record': { ...operator, status: 204 } as Post<
     builds.BuildRecord,
     void

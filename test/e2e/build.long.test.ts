@@ -142,10 +142,9 @@ test('an unchanged project pushes nothing, also for an operator', async () => {
   expect(stderr).not.toContain('pushing');
 });
 
-test('an operator can neither push nor build on a node', async () => {
+test('an operator cannot build on a node', async () => {
   await write({ 'app/code': 'two' });
   const operator = { SHOAL_TOKEN: tokens.operator };
-  expect((await deploy(operator)).stderr).toContain('pushing it needs the admin role');
   expect((await deploy({ ...operator, ...noEngine() })).stderr).toContain(
     'building on a node needs the admin role',
   );

@@ -84,7 +84,7 @@ export class ProjectImages implements AsyncDisposable {
       return undefined;
     }
     const setup = (this.#setup ??= await this.#setUp(given, signal));
-    if (plan && mode !== 'missing') await this.#guessBases(setup, signal);
+    if (plan && mode !== 'missing') this.#guessBases(setup, signal);
     const all = await decideBuilds(
       { ...this.#parts, ...setup, builds: this.#builds },
       mode === 'all',
@@ -110,14 +110,12 @@ export class ProjectImages implements AsyncDisposable {
       throw new CliError(
         'this machine has no Docker Engine that responds, and building on a node needs the admin role. Start Docker here, or set DOCKER_HOST to an engine\nnothing was changed',
       );
-    for (const { tag, id } of this.#targets)
-      if (id !== undefined && id !== this.#held(tag)?.ID) await this.#checkMayPush(tag, signal);
     return await planned;
   }
 
   /** True if a build is due and the caller is no admin, whose plan is then worth checking first. */
   async mayBuildInVain(signal: AbortSignal): Promise<boolean> {
-    return this.#due().length > 0 && (await this.#builds.access(signal)) !== 'admin';
+    return this.#due().length > 0 && !(await this.#builds.isAdmin(signal));
   }
 
   async build(signal: AbortSignal): Promise<void> {
@@ -130,8 +128,8 @@ export class ProjectImages implements AsyncDisposable {
   }
 
   /** A registry may need seconds, so builds start before its response. */
-  async #guessBases({ recipes, site, bases }: Setup, signal: AbortSignal): Promise<void> {
-    if (site === undefined || (await this.#builds.access(signal)) === 'none') return;
+  #guessBases({ recipes, site, bases }: Setup, signal: AbortSignal): void {
+    if (site === undefined) return;
     for (const recipe of recipes)
       for (const image of outsideImages(recipe, recipes))
         bases.guess(image, recipe.build.pull === true, this.#parts.docker, signal);
@@ -147,11 +145,9 @@ export class ProjectImages implements AsyncDisposable {
       this.#say([
         printable(`${service} is built only as the base of another image, and not pushed`),
       ]);
-    const isAdmin = (await this.#builds.access(signal)) === 'admin';
-    const mayPush = (await this.#builds.access(signal)) !== 'none';
+    const isAdmin = await this.#builds.isAdmin(signal);
     const onBuilt = (built: BuiltImage): void => {
-      const [{ tag } = {}] =
-        mayPush && due.includes(built.recipe) ? this.#targetsOf(built.recipe) : [];
+      const [{ tag } = {}] = due.includes(built.recipe) ? this.#targetsOf(built.recipe) : [];
       if (tag === undefined) return;
       const push = { ...built, stack: this.#parts.stack, tag, isAdmin };
       this.#sender.prepare(push, this.#held(tag)?.ID, this.#pushed.signal);
@@ -174,9 +170,7 @@ export class ProjectImages implements AsyncDisposable {
         if (built.hasUnknownSteps || after.hashes.at(-1) !== target.decision.inputs.hashes.at(-1))
           target.decision = { ...target.decision, inputs: { hashes: [] } };
         target.id = await this.#idOfEqual(target.tag, built, signal);
-        if (target.id !== undefined) continue;
-        await this.#checkMayPush(target.tag, signal);
-        target.built = built;
+        if (target.id === undefined) target.built = built;
       }
     }
   }
@@ -207,7 +201,7 @@ export class ProjectImages implements AsyncDisposable {
     const lanes = new Lanes(parallelRecords);
     const record = async ({ tag, decision, id }: Target): Promise<void> => {
       if (id === undefined) return;
-      const isNew = decision.ids === undefined && (await this.#builds.access(signal)) !== 'none';
+      const isNew = decision.ids === undefined;
       const body = { Tag: tag, ID: id, Key: isNew ? this.#keyOf(decision) : undefined };
       // Records that change the store could conflict, so they share a lane.
       const lane = isNew || id !== this.#held(tag)?.ID ? '' : tag;
@@ -228,7 +222,7 @@ export class ProjectImages implements AsyncDisposable {
     const { context, stack } = this.#parts;
     const failed = new AbortController();
     const signal = AbortSignal.any([given, failed.signal]);
-    const isAdmin = (await this.#builds.access(signal)) === 'admin';
+    const isAdmin = await this.#builds.isAdmin(signal);
     const lanes = new Lanes(parallelPushes);
     const runs = this.#targets.flatMap((target) => {
       const { tag, built } = target;
@@ -347,8 +341,7 @@ export class ProjectImages implements AsyncDisposable {
   ): Promise<string | undefined> {
     const held = this.#held(tag);
     // Only an admin's push lets a privileged service run the image.
-    if (!held || (held.Confined === true && (await this.#builds.access(signal)) === 'admin'))
-      return undefined;
+    if (!held || (held.Confined === true && (await this.#builds.isAdmin(signal)))) return undefined;
     return (await this.#sender.isSame(built, held.ID, signal)) ? held.ID : undefined;
   }
 
@@ -356,12 +349,6 @@ export class ProjectImages implements AsyncDisposable {
     const bases = basesOf(recipe, this.#setup?.recipes ?? []);
     const ids = bases.map((base) => this.#targetsOf(base)[0]?.id ?? '');
     return ids.includes('') ? undefined : buildKeys(this.#parts.disk, inputs, ids).at(-1);
-  }
-
-  async #checkMayPush(tag: string, signal: AbortSignal): Promise<void> {
-    if ((await this.#builds.access(signal)) !== 'none') return;
-    const text = `the image ${tag} is new, and pushing it needs the admin role or a stack token. An admin creates one with "shoal token create --role operator --stack ${this.#parts.stack} NAME"`;
-    throw new CliError(`${printable(text)}\nnothing was changed`);
   }
 
   #due(): readonly Recipe[] {

@@ -81,7 +81,7 @@ export function checkImageTrusted(view: StoreView, asked: ServiceSpec, spec: Ser
   if (pushedVersion(view, spec.task?.container?.image ?? '') !== undefined) return;
   throw new ShoalError(
     'invalidSpec',
-    `a stack token has pushed ${canonicalTag(image)}, so a privileged service does not run it: deploy with --build, or run "shoal push ${image}"`,
+    `an operator or a stack token has pushed ${canonicalTag(image)}, so a privileged service does not run it: deploy with --build, or run "shoal push ${image}"`,
     { fields: { field: 'TaskTemplate.ContainerSpec.Image' } },
   );
 }

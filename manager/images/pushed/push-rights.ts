@@ -11,21 +11,22 @@ import { earlierImage } from './earlier-image.ts';
 
 /**
  * The owner of a version that the caller pushes. `stack` is empty for an admin's `shoal push`.
+ * What an operator pushes exists only in its stack, whether or not the token is limited to stacks.
  * @throws ShoalError `permissionDenied` unless the caller may move the tag in that stack
  */
 export function pushedFor(
   view: StoreView,
-  { scope }: RequestContext,
+  { role, scope }: RequestContext,
   { stack, tag }: { readonly stack: string; readonly tag: string },
 ): Pick<ImageVersion, 'stack' | 'isConfined'> {
   if (stack !== '') checkStackName(stack);
-  if (scope === undefined) return { stack, isConfined: false };
-  if (!isInScope(scope, stack))
+  if (scope === undefined && role !== 'operator') return { stack, isConfined: false };
+  if (stack === '' || !isInScope(scope, stack))
     throw new ShoalError('permissionDenied', 'this token pushes images only for its own stacks');
   const privileged = servicesOfStack(view, stack).find(
     ({ current: { spec } }) =>
       canonicalTag(spec.task?.container?.image ?? '') === tag &&
-      (!isOpenToOperators(view, spec) || usesForeign(view, scope, spec)),
+      (!isOpenToOperators(view, spec) || (scope && usesForeign(view, scope, spec))),
   );
   if (privileged === undefined) return { stack, isConfined: true };
   throw new ShoalError(
@@ -48,8 +49,8 @@ export function layerRights(
   pushed: { readonly stack: string; readonly tag: string },
 ): LayerRights {
   const { scope } = context;
-  const { stack } = pushedFor(view, context, pushed);
-  if (scope === undefined) return { IsAdmin: true };
+  const { stack, isConfined } = pushedFor(view, context, pushed);
+  if (!isConfined) return { IsAdmin: true };
   const own = view
     .rows(Table.pushedImages)
     .flatMap(({ spec }) => spec.versions.map((version, age) => ({ ...version, age })))

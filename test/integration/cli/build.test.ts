@@ -90,7 +90,7 @@ test("a token's own engine builds for the nodes' platform", async () => {
   expect(await deploy('')).toMatch(/no linux\/amd64 node runs it.*--platform=linux\/arm64.*QEMU/s);
 });
 
-test('a stack token uploads its build and records the key, by which the next build is skipped', async () => {
+test('an operator uploads its build and records the key, by which the next build is skipped', async () => {
   const stack = 'POST /shoal/stacks/shop';
   const ID = `sha256:${'1'.repeat(64)}`;
   write('app/Dockerfile', 'FROM scratch\n');
@@ -101,7 +101,7 @@ test('a stack token uploads its build and records the key, by which the next bui
   );
   engine.answer('GET /images/shop-web/json', { json: { Id: 'own' } });
   engine.answer('GET /images/get', { text: 'the archive' });
-  daemon.answer('GET /shoal/whoami', { json: { Role: 'operator', Stacks: ['shop'] } });
+  daemon.answer('GET /shoal/whoami', { json: { Role: 'operator' } });
   daemon.answer(`${stack}/images`, { text: `${JSON.stringify({ Tag: 'shop-web:latest', ID })}\n` });
   const build = async (found) => {
     daemon.answer(`${stack}/builds/find`, { json: found });

@@ -124,7 +124,7 @@ describe('every route of the route table', () => {
 
   test('keeps an operator from the engine, the keys and the settings', async () => {
     const adminOnly =
-      /^\/(containers|exec|swarm\/|shoal\/(addresses\/|backup|restore|dns-providers|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
+      /^\/(containers|exec|swarm\/|shoal\/(addresses\/|backup|restore|dns-providers|registries|images\/(?!layers)|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
     // These return only a status, never the cluster's state.
     const exempt = /^(GET \/shoal\/restore|(GET|POST) \/shoal\/backup\/cluster)$/;
     const isExempt = ({ method, path }) => exempt.test(`${method} ${path}`);
@@ -199,6 +199,13 @@ test('only an admin lowers the retention of backups, or reads and restores their
   const importing = '/shoal/volumes/import?name=fresh&dryRun=1';
   expect((await reader('POST', importing)).status).toBe(403);
   expect((await operator('POST', `${importing}&overwrite=1`)).status).toBe(403);
+});
+
+test('an operator may upload an image for a stack, and for no other use', async () => {
+  const find = (Stack) =>
+    operator('POST', '/shoal/images/layers/find', { Tag: 'web:9', Stack, Layers: [] });
+  expect(await find('shop')).toMatchObject({ status: 200 });
+  expect(await find('')).toMatchObject({ status: 403 });
 });
 
 test('only an admin sees the join tokens and reaches the engine', async () => {

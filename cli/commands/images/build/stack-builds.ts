@@ -9,27 +9,22 @@ import type { ListedImage } from '../../../../proto/http/images.ts';
 import type { CommandContext } from '../../context.ts';
 import { callRoute } from '../../shoal-api.ts';
 
-/** How the caller pushes: through the manager's engine, as a stack token, or not at all. */
-type PushAccess = 'admin' | 'stack' | 'none';
-
 /** What the cluster knows about the builds of one stack. */
 export class StackBuilds {
   readonly #context: CommandContext;
   readonly #name: string;
-  #access: PushAccess | undefined;
+  #isAdmin: boolean | undefined;
 
   constructor(context: CommandContext, stack: string) {
     this.#context = context;
     this.#name = stack;
   }
 
-  async access(signal: AbortSignal): Promise<PushAccess> {
-    if (this.#access === undefined) {
-      const { Role, Stacks = [] } = await callRoute(this.#context, 'GET /shoal/whoami', {}, signal);
-      const limited = Role === 'operator' && Stacks.length > 0 ? 'stack' : 'none';
-      this.#access = Role === 'admin' ? 'admin' : limited;
-    }
-    return this.#access;
+  /** Only an admin pushes through the manager's engine, and for other stacks too. */
+  async isAdmin(signal: AbortSignal): Promise<boolean> {
+    this.#isAdmin ??=
+      (await callRoute(this.#context, 'GET /shoal/whoami', {}, signal)).Role === 'admin';
+    return this.#isAdmin;
   }
 
   async platform(Services: readonly BuildUser[], signal: AbortSignal): Promise<BuildPlatform> {

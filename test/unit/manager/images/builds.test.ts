@@ -67,11 +67,13 @@ describe("a build's key", () => {
     expect([(await find('a')).ID, (await find('b')).ID]).toEqual([idOf(2), idOf(1)]);
   });
 
-  test('lets a stack token go back in its stack only, and an operator not at all', async () => {
+  test.each([
+    ['a stack token', token],
+    ['an operator', operator],
+  ])('lets %s go back in its stack only', async (_, caller) => {
     push(2);
-    await record(2, undefined, operator);
-    await expect(record(1, undefined, operator)).rejects.toThrow('admin role or a stack token');
-    await record(1, undefined, token);
+    await record(2, undefined, caller);
+    await record(1, undefined, caller);
     const ids = ['shop', 'other'].map((stack) => pushedVersion(rig.view, Tag, { stack }).imageId);
     expect(ids).toEqual([idOf(1), idOf(2)]);
   });

@@ -606,6 +606,18 @@ test("a token's upload may reuse the images of its stack, and none that it may o
   for (const stack of ['', 'shop_eu']) expect(() => rights(stack)).toThrow('its own stacks');
 });
 
+test("an operator's push is confined to its stack, and never reaches a privileged service", async () => {
+  const rig = new Rig().as();
+  await rig.deploy({ agent: { image: 'agent:1', ...bind('/etc', false) } });
+  rig.push('shop', 'web:1', 1);
+  const operator = { ...context, role: 'operator' };
+  const web = { stack: 'shop', tag: 'web:1' };
+  expect(pushedFor(rig.view, operator, web)).toEqual({ stack: 'shop', isConfined: true });
+  expect(layerRights(rig.view, operator, web)).toEqual({ Stack: 'shop', Own: [idOf(1)] });
+  expect(() => pushedFor(rig.view, operator, { ...web, stack: '' })).toThrow('its own stacks');
+  expect(() => pushedFor(rig.view, operator, { ...web, tag: 'agent:1' })).toThrow('admin role');
+});
+
 test("forward auth with another stack's service needs a grant", async () => {
   const rig = new Rig();
   await rig.deploy({ login: host('sso.test') }, { name: 'shop_eu' });
