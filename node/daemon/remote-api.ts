@@ -17,7 +17,7 @@ export async function serveRemoteApi(
   group: TaskGroup,
 ): Promise<AsyncDisposable | undefined> {
   const { host, port } = address ?? { host: '0.0.0.0', port: defaultApiPort };
-  const open = async (within: TaskGroup): Promise<AsyncDisposable> => {
+  const open = async (within: TaskGroup): Promise<RemoteListener> => {
     const listener = new RemoteListener({ ...parts, names: [...names, hostname, host], files });
     const bound = await listener.listen(host, port);
     within.spawn('remote API', (signal) => listener.run(signal));
@@ -31,7 +31,7 @@ export async function serveRemoteApi(
 
 async function followLabel(
   { control, clock, log }: Parts,
-  open: (group: TaskGroup) => Promise<AsyncDisposable>,
+  open: (group: TaskGroup) => Promise<RemoteListener>,
   signal: AbortSignal,
 ): Promise<void> {
   const isOn = (): boolean =>
@@ -42,8 +42,9 @@ async function followLabel(
     if (!isOn()) continue;
     try {
       await using group = new TaskGroup(signal);
-      await using _listener = await open(group);
+      await using listener = await open(group);
       while (isOn()) await clock.sleep(pollDelayMs(clock, labelPollMs), group.signal);
+      await listener.drain(group.signal);
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
       if (!hasFailed) log.at('warn', 'cannot serve the remote API; retrying', { error });

@@ -2,6 +2,7 @@ import { constants } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import * as net from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as tls from 'node:tls';
 
 import { ShoalError } from '../../common/pure/errors.ts';
@@ -27,6 +28,9 @@ const maxRemotePipelined = 16;
 const remoteAnonymousMs = 30_000;
 /** Interval at which the tokens of open connections are checked again. */
 const remoteRecheckMs = 1000;
+/** How long a connection that is to close may wait for the result of its change, and how often that is checked. */
+const resultWaitMs = 600_000;
+const resultPollMs = 50;
 
 export type RemoteListenerParts = ApiServerParts & AuthenticatorParts & ServerCertificateParts;
 
@@ -41,6 +45,7 @@ interface Connection {
   /** The credentials that its requests have used, by token id. */
   readonly credentials: Map<string, Credential>;
   readonly closed: AbortController;
+  closing?: Promise<void>;
 }
 
 /** Serves the API over TLS on `--api-addr`, to callers with a token or a client certificate, and the dashboard to anyone. */
@@ -111,6 +116,12 @@ export class RemoteListener implements AsyncDisposable {
     }
   }
 
+  /** Refuses new connections and closes the open ones, each after the result of its change. */
+  async drain(signal: AbortSignal): Promise<void> {
+    this.#tcp.maxConnections = 0;
+    await Promise.all([...this.#connections.keys()].map((socket) => this.#close(socket, signal)));
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#tcp.listening) return;
     const closed = once(this.#tcp.close(), 'close');
@@ -121,8 +132,17 @@ export class RemoteListener implements AsyncDisposable {
 
   async #recheck(tokenId: string, credential: Credential, signal: AbortSignal): Promise<void> {
     if (await this.#authenticator.isStillValid(credential, signal)) return;
-    for (const [socket, { credentials }] of this.#connections)
-      if (credentials.has(tokenId)) socket.destroy();
+    for (const [socket, connection] of this.#connections)
+      if (connection.credentials.has(tokenId)) connection.closing ??= this.#close(socket, signal);
+  }
+
+  /** A change such as `swarm leave` ends its own caller's access, and that caller must still get the result. */
+  async #close(socket: tls.TLSSocket, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
+    const endMs = clock.nowMs() + resultWaitMs;
+    while (this.#api.owesResult(socket) && clock.nowMs() < endMs && !signal.aborted)
+      await sleep(resultPollMs);
+    socket.destroy();
   }
 
   async #accept(socket: net.Socket): Promise<void> {

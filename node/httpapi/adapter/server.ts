@@ -67,8 +67,8 @@ export class ApiServer implements AsyncDisposable {
   readonly #parts: ApiServerParts;
   readonly #server: http.Server;
   readonly #sockets = new Set<net.Socket>();
-  /** The number of each connection's requests that wait for their responses. */
-  readonly #waiting = new WeakMap<net.Socket, number>();
+  /** Each connection's responses that have not ended. */
+  readonly #waiting = new WeakMap<net.Socket, Set<http.ServerResponse>>();
   readonly #gates = new WeakMap<Duplex, LoginGate>();
   readonly #local = new LocalCallers();
   #path: string | undefined;
@@ -127,6 +127,12 @@ export class ApiServer implements AsyncDisposable {
     this.#gates.set(socket, new LoginGate(socket));
   }
 
+  /** True if the first open request of an accepted connection is a change that has arrived whole, and has no response yet. */
+  owesResult(socket: net.Socket): boolean {
+    const [first] = this.#waiting.get(socket) ?? [];
+    return first?.headersSent === false && first.req.method !== 'GET' && first.req.complete;
+  }
+
   /**
    * Stops listening, waits up to `graceMs` for requests in flight, then destroys the remaining
    * connections.
@@ -157,11 +163,11 @@ export class ApiServer implements AsyncDisposable {
     this.#gates.get(socket)?.hold();
     const { pipelinedMax } = this.#parts;
     if (pipelinedMax === undefined) return true;
-    const count = (this.#waiting.get(socket) ?? 0) + 1;
-    if (count > pipelinedMax) socket.destroy();
+    const waiting = this.#waiting.getOrInsert(socket, new Set());
+    if (waiting.size >= pipelinedMax) socket.destroy();
     if (socket.destroyed) return false;
-    this.#waiting.set(socket, count);
-    response.once('close', () => this.#waiting.set(socket, (this.#waiting.get(socket) ?? 1) - 1));
+    waiting.add(response);
+    response.once('close', () => waiting.delete(response));
     return true;
   }
 
@@ -218,6 +224,7 @@ export class ApiServer implements AsyncDisposable {
     // process.
     socket.on('error', () => socket.destroy());
     socket.off('end', onClientEnd);
+    this.#waiting.delete(socket);
     const admitted =
       this.#parts.admit === undefined
         ? this.#local.admit(request)

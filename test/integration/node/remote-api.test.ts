@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
@@ -605,4 +606,25 @@ test('a client keeps its CA through a root rotation, and no token is stored or l
   const stored = Buffer.concat(await backup.toArray()).toString('latin1') + (await daemon.log(1e6));
   expect(stored).toContain('laptop');
   expect(stored).not.toContain(tokens.admin);
+});
+
+test('a forced leave reports its result, although it ends the token that has asked for it', async () => {
+  const home = { XDG_CONFIG_HOME: join(daemon.directory, 'leaver') };
+  const caFile = join(daemon.directory, 'ca.pem');
+  await writeFile(caFile, (await local('ca')).out);
+  const shoal = (line, input?) => runShoal('', line.split(' '), input, home);
+  await shoal(`context create far ${remote} --ca ${caFile} --token-file -`, tokens.admin);
+  const events = await open('GET', '/events', { token: tokens.admin });
+  const { engine } = daemon;
+  const list = engine.listContainers.bind(engine);
+  // The node removes its containers after the cluster's state is closed, until the next check of tokens and beyond.
+  const checked = events
+    .toArray()
+    .catch(() => undefined)
+    .then(() => sleep(1500));
+  engine.listContainers = (...given) => checked.then(() => list(...given));
+  expect(await shoal('--context far leave --force')).toMatchObject({
+    code: 0,
+    out: 'Node left the swarm.\n',
+  });
 });
