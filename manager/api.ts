@@ -509,7 +509,9 @@ export class ControlApi implements ClusterApi {
     options: LogOptions,
   ): AsyncIterable<readonly LogMessage[]> {
     const { logs, proposer } = this.#parts;
-    const request = await this.#read(context, (view) => logRequest(view, selector, options));
+    const request = await this.#read(context, (view) =>
+      logRequest(view, selector, options, this.#parts.timeline()),
+    );
     const query = keptQuery(viewFor(proposer.view, context), selector, request.target);
     const isSurveyed = options.readsKept === true && selector.kind !== 'task';
     const kept = isSurveyed

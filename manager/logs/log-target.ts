@@ -19,13 +19,15 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import { formatRfc3339, parseRfc3339 } from '../../common/pure/time/rfc3339.ts';
 import { ReleaseState, Table } from '../../proto/gen/objects.ts';
 import { isSameVersion } from '../specs/tasks/same-container.ts';
+import type { TimelineLine } from '../../proto/gen/changeset.ts';
+import { removedSpan, type ReleaseSpan } from './release-span.ts';
+import { keepsLogs } from './rules/log-keeping.ts';
 import type { KeptQuery } from './kept-logs.ts';
 
 export interface LogRequest {
   readonly target: LogTarget;
   readonly options: LogOptions;
-  /** The short names of the release's services that no longer exist. */
-  readonly removed?: readonly string[];
+  readonly removed?: ReleaseSpan['removed'];
   /** The removed services whose tasks still stop. Their logs can be read once the nodes keep them. */
   readonly leaving?: readonly string[];
   /** Selects a release's logs among the kept ones. */
@@ -58,13 +60,18 @@ export function logRequest(
   view: StoreView,
   selector: LogSelector,
   options: LogOptions,
+  timeline: readonly TimelineLine[] = [],
 ): LogRequest {
   const target = logTarget(view, selector);
   if (selector.kind !== 'services' || target.kind === 'task') return { target, options };
   const { stack = '', names = [] } = selector.later ?? {};
   const leaving = leavingServices(view, { stack, names }, options);
   if (selector.release === undefined) return { target, options, leaving };
-  const { includes, selectKept, fromMs, toMs, removed } = spanOf(view, stack, selector.release);
+  const isRemoved = !view.row(Table.stacks, stack)?.releases.history.length;
+  const span =
+    (isRemoved && removedSpan(timeline, stack, selector.release)) ||
+    spanOf(view, stack, selector.release);
+  const { includes, fromMs, toMs, removed } = span;
   const since = Math.max(Number(options.since), fromMs / 1000).toFixed(3);
   const end = toMs ? formatRfc3339(1000 * Math.ceil(toMs / 1000)).replace('Z', '.000000000Z') : '';
   const [until = ''] = [end, options.filter?.until ?? ''].filter(Boolean).toSorted();
@@ -73,7 +80,7 @@ export function logRequest(
   return {
     target: { ...target, includes },
     options: { ...options, since, filter, follow },
-    selectKept,
+    selectKept: (logs) => keptOfRelease(span, logs),
     leaving,
     removed: names.length === 0 ? removed : [],
   };
@@ -97,16 +104,14 @@ function isChosen(stack: string, names: readonly string[], spec: ServiceSpec): b
   return spec.oneOff === undefined && (names.length === 0 || isNamed);
 }
 
-/** A release's tasks are those that it has started or kept. It lasts until its rollback or its successor has ended; `toMs` is 0 until then. */
-function spanOf(
-  view: StoreView,
-  stack: string,
-  number: number,
-): Required<Pick<LogRequest, 'removed' | 'selectKept'>> & {
-  includes: (task: TaskRow) => boolean;
-  fromMs: number;
-  toMs: number;
-} {
+/** A kept log has no spec to compare. The release has kept the earlier tasks of a service for which it has started none. */
+function keptOfRelease(span: ReleaseSpan, logs: readonly KeptTask[]): readonly KeptTask[] {
+  const own = logs.filter(span.hasStarted);
+  const changed = new Set(own.map(({ serviceName }) => serviceName));
+  return [...own, ...logs.filter((log) => span.mayKeep(log) && !changed.has(log.serviceName))];
+}
+
+function spanOf(view: StoreView, stack: string, number: number): ReleaseSpan {
   const history = allReleases(view.row(Table.stacks, stack)?.releases);
   const [release, ...later] = history.filter((one) => one.number >= number);
   if (release?.number !== number)
@@ -125,18 +130,19 @@ function spanOf(
   const isOwn = (atMs: number): boolean => atMs >= release.startedAtMs && atMs < lastWriteMs;
   const includes = ({ revision: { spec, writtenAtMs } }: TaskRow): boolean =>
     isOwn(writtenAtMs) || specs.some((one) => one.name === spec.name && isSameVersion(one, spec));
-  // A kept log has no spec to compare. The release has kept the earlier tasks of a service for which it has started none.
-  const selectKept = (logs: readonly KeptTask[]): readonly KeptTask[] => {
-    const own = logs.filter(({ releasedAtMs }) => isOwn(releasedAtMs));
-    const changed = new Set(own.map(({ serviceName }) => serviceName));
-    const isLeft = ({ releasedAtMs, serviceName }: KeptTask): boolean =>
-      !isUndone && releasedAtMs < release.startedAtMs && !changed.has(serviceName);
-    return [...own, ...logs.filter(isLeft)];
-  };
   const present = servicesOfStack(view, stack).map(({ current }) => shortName(stack, current.spec));
   const named = [...specs.map((spec) => shortName(stack, spec)), release.failure?.service ?? ''];
-  const removed = named.filter((name) => name && release.endedAtMs > 0 && !present.includes(name));
-  return { includes, selectKept, removed, fromMs: release.startedAtMs, toMs: last?.endedAtMs ?? 0 };
+  const unkept = specs.filter((spec) => !keepsLogs(spec)).map((spec) => shortName(stack, spec));
+  return {
+    includes,
+    hasStarted: ({ releasedAtMs }) => isOwn(releasedAtMs),
+    mayKeep: ({ releasedAtMs }) => !isUndone && releasedAtMs < release.startedAtMs,
+    removed: named
+      .filter((name) => name && release.endedAtMs > 0 && !present.includes(name))
+      .map((name) => ({ name, isKept: !unkept.includes(name) })),
+    fromMs: release.startedAtMs,
+    toMs: last?.endedAtMs ?? 0,
+  };
 }
 
 function logTarget(view: StoreView, selector: LogSelector): LogTarget {

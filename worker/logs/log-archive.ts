@@ -3,6 +3,7 @@ import type { CleanUp, Reclaimer, TargetDisk } from '../../common/ports/disk-roo
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { nothing, sumOf, type Amount } from '../../common/pure/host/disk-amount.ts';
+import { lossKeptMs } from '../../common/pure/logs/log-retention.ts';
 import { humanBytes } from '../../common/pure/text/byte-size.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { errorOf, unlessCode } from '../../common/run/failures.ts';
@@ -14,8 +15,6 @@ import type { PurgedStack } from '../../proto/gen/dispatcher.ts';
 
 const blockBytes = 4096;
 const dayMs = 86_400_000;
-/** How long a node remembers that it has deleted lines. */
-const lossKeptMs = 30 * dayMs;
 const retryMs = 60_000;
 
 export interface LogArchiveParts {

@@ -122,7 +122,7 @@ export class LogCopier implements LogKeeper {
     if (!container || !assignment?.keepsLogs?.keepMs || this.#attempts.get(runOf(container)) === 0)
       return;
     const log = keptLogOf(assignment);
-    if (!localDrivers.has(container.LogConfig?.Type ?? '') || archive.isPurged(log)) return;
+    if (container.LogConfig?.Type === 'none' || archive.isPurged(log)) return;
     const { keepsLogs } = assignment;
     const most =
       rotationBytes(container) === undefined
@@ -166,6 +166,12 @@ export class LogCopier implements LogKeeper {
   async #copy(copy: Copy, signal: AbortSignal): Promise<void> {
     const { engine, archive } = this.#parts;
     const { container, log, tail } = copy;
+    const driver = container.LogConfig?.Type ?? '';
+    if (!localDrivers.has(driver)) {
+      const endMs = parseRfc3339(container.State.FinishedAt) ?? 0;
+      await this.#addLoss(copy, `the log driver ${driver} has them`, log.createdAtMs, endMs);
+      return;
+    }
     const all = { stdout: true, stderr: true, follow: false, since: '', tail, tty: log.tty };
     const batches = await unlessCode('notFound', engine.containerLogs(container.Id, all, signal));
     if (batches === undefined) return;

@@ -4,6 +4,8 @@ import { parseDuration } from '../time/duration.ts';
 import { labelDefault, labelWord, LogLabel } from '../labels/labels.ts';
 
 export const keepMsMax: number = 90 * 86_400_000;
+/** How long a node remembers that it has deleted lines. */
+export const lossKeptMs: number = 30 * 86_400_000;
 
 /** 0 for `off`, and undefined for an invalid value. */
 function parseKeep(word: string): number | undefined {

@@ -3,6 +3,7 @@ import type { NodeId } from '../../../common/pure/ids.ts';
 import { logRetention } from '../../../common/pure/logs/log-retention.ts';
 import type { LogKeeping } from '../../../proto/gen/dispatcher.ts';
 import { Table } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -14,6 +15,10 @@ export function logKeepingOf(view: StoreView, task: TaskRow): LogKeeping | undef
   const { spec, version } = view.service(serviceId)?.current ?? revision;
   const releasedAtMs = Math.min(revision.writtenAtMs, createdAtMs);
   return { ...logRetention(spec.behaviours), boundsVersion: version, createdAtMs, releasedAtMs };
+}
+
+export function keepsLogs({ behaviours }: ServiceSpec): boolean {
+  return logRetention(behaviours).keepMs > 0;
 }
 
 /** The node's tasks whose `logKeepingOf` the event changes. */

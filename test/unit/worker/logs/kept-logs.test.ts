@@ -210,13 +210,15 @@ test("a hurried copy notices its limit, which counts the engine's pieces", async
   expect(await node.losses()).toEqual([['only the last 20000 lines were kept', 1]]);
 });
 
-test('nothing is kept of a remote log driver, or of a purged stack', async () => {
+test('a remote log driver leaves only a record, and a purged stack nothing', async () => {
   const node = nodeOn();
   node.content.topology.logPurges = [{ stack: 'shop', revision: 5 }];
   await node.keep('a', noise(1, 1), { specVersion: 6, LogConfig: { Type: 'syslog' } });
   await node.keep('b', noise(1, 1), { specVersion: 5 });
   await node.keep('c', noise(1, 1), { specVersion: 6 });
-  expect(await node.files()).toEqual(['c.000000.zst']);
+  await node.keep('d', noise(1, 1), { specVersion: 6, LogConfig: { Type: 'none' } });
+  expect(await node.files()).toEqual(['a.000000.zst', 'c.000000.zst']);
+  expect(await node.losses()).toEqual([['the log driver syslog has them', expect.any(Number)]]);
 });
 
 test('a long list comes in pages', async () => {
