@@ -77,6 +77,7 @@ import { renewalChange } from './plan/renewal.ts';
 import { withVersionQuestions } from './plan/versions.ts';
 import { foreignNameMask } from '../access/scope/masks.ts';
 import { nodesOf } from '../controlapi/control-parts.ts';
+import { jobPartsOf } from '../backups/repository/node-jobs.ts';
 
 const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
   pendingImages: new Map(),
@@ -263,7 +264,7 @@ export class StackControl implements StackApi {
       (id) => id.startsWith('open/') && !Answers.includes(id),
     );
     const planned = asked.length === 0 ? first : await planWith([...Answers, ...asked]);
-    const versioned = await withVersionQuestions(nodes, planned, { returning: data?.volumes });
+    const versioned = await withVersionQuestions({ ...nodes, jobs: jobPartsOf(this.#parts) }, planned, { returning: data?.volumes });
     const undoing = to || data ? [] : undoingQuestions(row, target);
     const Questions = [...versioned.plan.Questions, ...undoing];
     const checked = { ...versioned, plan: { ...versioned.plan, Questions } };

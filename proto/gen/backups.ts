@@ -104,7 +104,10 @@ export type BackupJobJob =
   | { readonly kind: 'shipLog'; readonly value: ShipLogJob }
   | { readonly kind: 'readLog'; readonly value: ReadLogJob }
   /** Changes nothing, and refuses as `swap` would, or for a device as `stage` would. */
-  | { readonly kind: 'checkSwap'; readonly value: RestoreVolumeJob };
+  | { readonly kind: 'checkSwap'; readonly value: RestoreVolumeJob }
+  /** The caller sends a `PostgresUpgrade`. The first changes nothing, and the second is a `stage` that needs the tasks stopped. */
+  | { readonly kind: 'checkUpgrade'; readonly value: RestoreVolumeJob }
+  | { readonly kind: 'stageUpgrade'; readonly value: RestoreVolumeJob };
 
 export interface BackupJob {
   /** The node uses it for this job and stores nothing of it. */
@@ -298,13 +301,25 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'checkUpgrade': {
+      const mark = writer.begin(7762);
+      writeRestoreVolumeJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'stageUpgrade': {
+      const mark = writer.begin(7770);
+      writeRestoreVolumeJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 802, 803, 840, 841, 950, 951, 960];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221, 800, 801, 802, 803, 840, 841, 950, 951, 960, 970, 971];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -474,6 +489,18 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 7682: {
         const outerEnd = reader.enter('checkSwap');
         value.job = { kind: 'checkSwap', value: readRestoreVolumeJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7762: {
+        const outerEnd = reader.enter('checkUpgrade');
+        value.job = { kind: 'checkUpgrade', value: readRestoreVolumeJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7770: {
+        const outerEnd = reader.enter('stageUpgrade');
+        value.job = { kind: 'stageUpgrade', value: readRestoreVolumeJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -3363,6 +3390,191 @@ export function readLogRange(reader: Reader): LogRange {
   return value;
 }
 
+/** See `DatabaseUpgrade`. With equal majors, the node rebuilds the indexes of a copy instead of loading a dump. */
+export interface PostgresUpgrade {
+  readonly former: OfflineService | undefined;
+  readonly next: OfflineService | undefined;
+  readonly fromMajor: number;
+  readonly toMajor: number;
+  readonly formerTarget: string;
+  readonly target: string;
+  readonly directory: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PostgresUpgrade of `fields`, with defaults for the rest. */
+export function newPostgresUpgrade(fields: Partial<PostgresUpgrade> = {}): PostgresUpgrade {
+  const value: PostgresUpgrade = {
+    former: fields.former,
+    next: fields.next,
+    fromMajor: fields.fromMajor ?? 0,
+    toMajor: fields.toMajor ?? 0,
+    formerTarget: fields.formerTarget ?? '',
+    target: fields.target ?? '',
+    directory: fields.directory ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePostgresUpgrade(value: PostgresUpgrade): Uint8Array {
+  const writer = new Writer();
+  writePostgresUpgrade(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePostgresUpgrade(bytes: Uint8Array): PostgresUpgrade {
+  return readPostgresUpgrade(new Reader(bytes, 'PostgresUpgrade'));
+}
+
+export function writePostgresUpgrade(writer: Writer, value: PostgresUpgrade): void {
+  if (value.former !== undefined) {
+    const mark = writer.begin(10);
+    writeOfflineService(writer, value.former);
+    writer.finish(mark);
+  }
+  if (value.next !== undefined) {
+    const mark = writer.begin(18);
+    writeOfflineService(writer, value.next);
+    writer.finish(mark);
+  }
+  if (value.fromMajor !== 0) writer.uint32(24, value.fromMajor, 'PostgresUpgrade.fromMajor');
+  if (value.toMajor !== 0) writer.uint32(32, value.toMajor, 'PostgresUpgrade.toMajor');
+  if (value.formerTarget !== '') writer.string(42, value.formerTarget);
+  if (value.target !== '') writer.string(50, value.target);
+  if (value.directory !== '') writer.string(58, value.directory);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const postgresUpgradeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readPostgresUpgrade(reader: Reader): PostgresUpgrade {
+  const value: Draft<PostgresUpgrade> = {
+    former: undefined,
+    next: undefined,
+    fromMajor: 0,
+    toMajor: 0,
+    formerTarget: '',
+    target: '',
+    directory: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('former');
+        value.former = readOfflineService(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18: {
+        const outerEnd = reader.enter('next');
+        value.next = readOfflineService(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 24:
+        value.fromMajor = reader.uint32('fromMajor');
+        break;
+      case 32:
+        value.toMajor = reader.uint32('toMajor');
+        break;
+      case 42:
+        value.formerTarget = reader.string('formerTarget');
+        break;
+      case 50:
+        value.target = reader.string('target');
+        break;
+      case 58:
+        value.directory = reader.string('directory');
+        break;
+      default:
+        unknown = reader.skip(tag, postgresUpgradeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface UpgradeFacts {
+  /** 0 if the volume has no files to upgrade. */
+  readonly neededBytes: number;
+  readonly freeBytes: number;
+  /** Why the upgrade would fail. */
+  readonly obstacle: string;
+  /** What does not come along, such as `the replication slot cdc`. */
+  readonly losses: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A UpgradeFacts of `fields`, with defaults for the rest. */
+export function newUpgradeFacts(fields: Partial<UpgradeFacts> = {}): UpgradeFacts {
+  const value: UpgradeFacts = {
+    neededBytes: fields.neededBytes ?? 0,
+    freeBytes: fields.freeBytes ?? 0,
+    obstacle: fields.obstacle ?? '',
+    losses: fields.losses ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeUpgradeFacts(value: UpgradeFacts): Uint8Array {
+  const writer = new Writer();
+  writeUpgradeFacts(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeUpgradeFacts(bytes: Uint8Array): UpgradeFacts {
+  return readUpgradeFacts(new Reader(bytes, 'UpgradeFacts'));
+}
+
+export function writeUpgradeFacts(writer: Writer, value: UpgradeFacts): void {
+  if (value.neededBytes !== 0) writer.uint64(8, value.neededBytes, 'UpgradeFacts.neededBytes');
+  if (value.freeBytes !== 0) writer.uint64(16, value.freeBytes, 'UpgradeFacts.freeBytes');
+  if (value.obstacle !== '') writer.string(26, value.obstacle);
+  for (const item of value.losses) writer.string(34, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const upgradeFactsFields: readonly number[] = [1, 2, 3, 4];
+
+export function readUpgradeFacts(reader: Reader): UpgradeFacts {
+  const value: Draft<UpgradeFacts> = {
+    neededBytes: 0,
+    freeBytes: 0,
+    obstacle: '',
+    losses: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.neededBytes = reader.uint64('neededBytes');
+        break;
+      case 16:
+        value.freeBytes = reader.uint64('freeBytes');
+        break;
+      case 26:
+        value.obstacle = reader.string('obstacle');
+        break;
+      case 34:
+        value.losses = reader.added('losses', value.losses, reader.string('losses'));
+        break;
+      default:
+        unknown = reader.skip(tag, upgradeFactsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface BackupResult {
   /** The new, the staged or the listed snapshots, oldest first. After `forget`, those that are left. Only snapshots that count appear. */
   readonly snapshots: readonly BackupSnapshot[];
@@ -3408,6 +3620,8 @@ export interface BackupResult {
   readonly ranges: readonly LogRange[];
   /** For `read_log` with a target, and for a `stage` or a `test_restore` that has replayed a log. */
   readonly replay: LogReplay | undefined;
+  /** For `check_upgrade` and `stage_upgrade`. */
+  readonly upgrade: UpgradeFacts | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3436,6 +3650,7 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     shipping: fields.shipping,
     ranges: fields.ranges ?? noItems,
     replay: fields.replay,
+    upgrade: fields.upgrade,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3506,10 +3721,15 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
     writeLogReplay(writer, value.replay);
     writer.finish(mark);
   }
+  if (value.upgrade !== undefined) {
+    const mark = writer.begin(7762);
+    writeUpgradeFacts(writer, value.upgrade);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 20, 40, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840, 910, 950, 951, 952];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 20, 40, 160, 170, 171, 172, 180, 200, 240, 241, 330, 800, 840, 910, 950, 951, 952, 970];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -3534,6 +3754,7 @@ export function readBackupResult(reader: Reader): BackupResult {
     shipping: undefined,
     ranges: noItems,
     replay: undefined,
+    upgrade: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3623,6 +3844,12 @@ export function readBackupResult(reader: Reader): BackupResult {
       case 7618: {
         const outerEnd = reader.enter('replay');
         value.replay = readLogReplay(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 7762: {
+        const outerEnd = reader.enter('upgrade');
+        value.upgrade = readUpgradeFacts(reader);
         reader.leave(outerEnd);
         break;
       }

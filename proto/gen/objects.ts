@@ -460,6 +460,12 @@ export const ReturnPhase = {
   returnRestoring: 3,
   /** The volumes are as the old version has left them. */
   returnDone: 4,
+  /** These three take the place of `RETURN_COPYING` for a `DatabaseUpgrade`. The old version stops. */
+  returnUpgradeWanted: 5,
+  /** The node fills a new directory beside the volume. */
+  returnUpgrading: 6,
+  /** The node puts that directory in place, even if the release fails meanwhile. */
+  returnSwapping: 7,
 } as const;
 export type ReturnPhase = (typeof ReturnPhase)[keyof typeof ReturnPhase];
 
@@ -476,6 +482,12 @@ export function returnPhaseName(returnPhase: number): string {
       return 'returnRestoring';
     case 4:
       return 'returnDone';
+    case 5:
+      return 'returnUpgradeWanted';
+    case 6:
+      return 'returnUpgrading';
+    case 7:
+      return 'returnSwapping';
     default:
       return String(returnPhase);
   }
@@ -9513,6 +9525,149 @@ export function readStackReleases(reader: Reader): StackReleases {
   return value;
 }
 
+/** A release converts the files of a PostgreSQL for another major version or sort order. */
+export interface DatabaseUpgrade {
+  readonly serviceId: string;
+  readonly volume: string;
+  /** Such as `PostgreSQL 15 on Debian 12`. */
+  readonly from: string;
+  readonly to: string;
+  /** The service that last ran on the files, with its image and its mount point. For `--data-from`, it belongs to another stack. */
+  readonly formerService: string;
+  readonly formerImage: string;
+  readonly formerTarget: string;
+  /** The new mount point and `PGDATA`. */
+  readonly target: string;
+  readonly directory: string;
+  /** The id under which the node keeps the old files. */
+  readonly keepAs: string;
+  /** The volume has the new files. */
+  readonly isSwapped: boolean;
+  /** Cluster time of the old version's stop, and of the new version's first listener. */
+  readonly startedAtMs: number;
+  readonly endedAtMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DatabaseUpgrade of `fields`, with defaults for the rest. */
+export function newDatabaseUpgrade(fields: Partial<DatabaseUpgrade> = {}): DatabaseUpgrade {
+  const value: DatabaseUpgrade = {
+    serviceId: fields.serviceId ?? '',
+    volume: fields.volume ?? '',
+    from: fields.from ?? '',
+    to: fields.to ?? '',
+    formerService: fields.formerService ?? '',
+    formerImage: fields.formerImage ?? '',
+    formerTarget: fields.formerTarget ?? '',
+    target: fields.target ?? '',
+    directory: fields.directory ?? '',
+    keepAs: fields.keepAs ?? '',
+    isSwapped: fields.isSwapped ?? false,
+    startedAtMs: fields.startedAtMs ?? 0,
+    endedAtMs: fields.endedAtMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDatabaseUpgrade(value: DatabaseUpgrade): Uint8Array {
+  const writer = new Writer();
+  writeDatabaseUpgrade(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDatabaseUpgrade(bytes: Uint8Array): DatabaseUpgrade {
+  return readDatabaseUpgrade(new Reader(bytes, 'DatabaseUpgrade'));
+}
+
+export function writeDatabaseUpgrade(writer: Writer, value: DatabaseUpgrade): void {
+  if (value.serviceId !== '') writer.string(10, value.serviceId);
+  if (value.volume !== '') writer.string(18, value.volume);
+  if (value.from !== '') writer.string(26, value.from);
+  if (value.to !== '') writer.string(34, value.to);
+  if (value.formerService !== '') writer.string(42, value.formerService);
+  if (value.formerImage !== '') writer.string(50, value.formerImage);
+  if (value.formerTarget !== '') writer.string(58, value.formerTarget);
+  if (value.target !== '') writer.string(66, value.target);
+  if (value.directory !== '') writer.string(74, value.directory);
+  if (value.keepAs !== '') writer.string(82, value.keepAs);
+  if (value.isSwapped) writer.bool(88, value.isSwapped);
+  if (value.startedAtMs !== 0) writer.uint64(96, value.startedAtMs, 'DatabaseUpgrade.startedAtMs');
+  if (value.endedAtMs !== 0) writer.uint64(104, value.endedAtMs, 'DatabaseUpgrade.endedAtMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const databaseUpgradeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13];
+
+export function readDatabaseUpgrade(reader: Reader): DatabaseUpgrade {
+  const value: Draft<DatabaseUpgrade> = {
+    serviceId: '',
+    volume: '',
+    from: '',
+    to: '',
+    formerService: '',
+    formerImage: '',
+    formerTarget: '',
+    target: '',
+    directory: '',
+    keepAs: '',
+    isSwapped: false,
+    startedAtMs: 0,
+    endedAtMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.serviceId = reader.string('serviceId');
+        break;
+      case 18:
+        value.volume = reader.string('volume');
+        break;
+      case 26:
+        value.from = reader.string('from');
+        break;
+      case 34:
+        value.to = reader.string('to');
+        break;
+      case 42:
+        value.formerService = reader.string('formerService');
+        break;
+      case 50:
+        value.formerImage = reader.string('formerImage');
+        break;
+      case 58:
+        value.formerTarget = reader.string('formerTarget');
+        break;
+      case 66:
+        value.target = reader.string('target');
+        break;
+      case 74:
+        value.directory = reader.string('directory');
+        break;
+      case 82:
+        value.keepAs = reader.string('keepAs');
+        break;
+      case 88:
+        value.isSwapped = reader.bool('isSwapped');
+        break;
+      case 96:
+        value.startedAtMs = reader.uint64('startedAtMs');
+        break;
+      case 104:
+        value.endedAtMs = reader.uint64('endedAtMs');
+        break;
+      default:
+        unknown = reader.skip(tag, databaseUpgradeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 /** The way back from a database's one-way step. It is deleted once a client may have reached the new version. */
 export interface DatabaseReturn {
   readonly serviceId: string;
@@ -10029,6 +10184,8 @@ export interface Release {
   readonly keptImages: ReadonlyMap<string, string>;
   /** Needs the feature `databaseReturns`. */
   readonly returns: readonly DatabaseReturn[];
+  /** Needs the feature `postgresUpgrades`. */
+  readonly upgrades: readonly DatabaseUpgrade[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -10071,6 +10228,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     interruption: fields.interruption ?? '',
     keptImages: fields.keptImages ?? noEntries,
     returns: fields.returns ?? noItems,
+    upgrades: fields.upgrades ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -10163,10 +10321,15 @@ export function writeRelease(writer: Writer, value: Release): void {
     writeDatabaseReturn(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.upgrades) {
+    const mark = writer.begin(10090);
+    writeDatabaseUpgrade(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970, 1083, 1090, 1091, 1092, 1093, 1260];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150, 750, 760, 761, 762, 800, 801, 820, 830, 845, 846, 847, 930, 970, 1083, 1090, 1091, 1092, 1093, 1260, 1261];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -10205,6 +10368,7 @@ export function readRelease(reader: Reader): Release {
     interruption: '',
     keptImages: noEntries,
     returns: noItems,
+    upgrades: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -10342,6 +10506,12 @@ export function readRelease(reader: Reader): Release {
       case 10082: {
         const outerEnd = reader.enter('returns');
         value.returns = reader.added('returns', value.returns, readDatabaseReturn(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 10090: {
+        const outerEnd = reader.enter('upgrades');
+        value.upgrades = reader.added('upgrades', value.upgrades, readDatabaseUpgrade(reader));
         reader.leave(outerEnd);
         break;
       }

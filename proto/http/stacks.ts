@@ -279,10 +279,23 @@ export interface ReleaseStatus extends ReleaseSummary {
   readonly Awaits?: string | undefined;
   /** What its checkpoint, or its copy of another stack, may lack because a Redis or Valkey did not save first. */
   readonly Unsaved?: readonly string[] | undefined;
+  /** The PostgreSQL servers that run on their upgraded data. */
+  readonly Upgrades?: readonly UpgradeReport[] | undefined;
   /** With `activities=true`: how far the nodes are with the images and the copies of data that the release waits for. */
   readonly Activities?: readonly string[] | undefined;
   /** Empty once a release has ended, unless it is `Kept`. */
   readonly Services: readonly ServiceProgress[];
+}
+
+export interface UpgradeReport {
+  readonly Service: string;
+  /** Such as `PostgreSQL 15 on Debian 12`. */
+  readonly From: string;
+  readonly To: string;
+  /** From the old version's stop until the new one listened. */
+  readonly DownSeconds: number;
+  /** For `--data-from`, the service whose data the copy has upgraded. */
+  readonly RehearsalOf?: string | undefined;
 }
 
 export interface ServiceProgress {

@@ -7,6 +7,7 @@ import {
   BackupPass,
   decodeBackupJob,
   decodeOfflineService,
+  decodePostgresUpgrade,
   encodeBackupResult,
   newBackupResult,
   type BackupJob,
@@ -33,12 +34,14 @@ import {
 } from './snapshots.ts';
 import { VolumeArchives } from './volume-archives.ts';
 import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
-import { VolumeRestore } from './volume-restore.ts';
+import { swapRepair, VolumeRestore } from './volume-restore.ts';
 import { StandbyBackup } from './standby-backup.ts';
 import { Checkpoints } from './checkpoint-job.ts';
 import { awaitResumed } from './leftover-pauses.ts';
 import { VolumeWriters } from './volume-writers.ts';
 import { piecesOf } from '../../proto/streams/join.ts';
+import { UpgradeJobs } from './postgres-upgrade/upgrade-jobs.ts';
+import type { CopyRepair } from '../volumes/local-copies.ts';
 
 const engineRetryMs = 2000;
 const sweepMs = 300_000;
@@ -62,6 +65,7 @@ export class BackupServer implements StreamHandler {
   readonly name: string = backupStream;
   readonly roles = ['manager'] as const;
   readonly shippers: LogShippers;
+  readonly repair: CopyRepair;
   readonly #parts: BackupServerParts;
   readonly #housekeeper: Housekeeper;
   readonly #writers: VolumeWriters;
@@ -70,6 +74,7 @@ export class BackupServer implements StreamHandler {
   readonly #standby: StandbyBackup;
   readonly #offline: OfflineContainers;
   readonly #restore: VolumeRestore;
+  readonly #upgrades: UpgradeJobs;
   readonly #archives: VolumeArchives;
 
   constructor(parts: BackupServerParts) {
@@ -82,6 +87,8 @@ export class BackupServer implements StreamHandler {
     this.#standby = new StandbyBackup(parts);
     this.#offline = new OfflineContainers(parts);
     this.#restore = new VolumeRestore({ ...parts, offline: this.#offline });
+    this.#upgrades = new UpgradeJobs({ ...parts, offline: this.#offline }, this.#restore);
+    this.repair = swapRepair(parts.files, this.#offline);
     this.#archives = new VolumeArchives({ ...parts, writers: this.#writers });
   }
 
@@ -178,6 +185,12 @@ export class BackupServer implements StreamHandler {
       case 'discard':
         await this.#restore[job.kind](job.value, signal);
         return newBackupResult();
+      case 'checkUpgrade':
+      case 'stageUpgrade': {
+        const request = decodePostgresUpgrade(await wholeOf(stream));
+        const step = job.kind === 'checkUpgrade' ? 'check' : 'stage';
+        return newBackupResult({ upgrade: await this.#upgrades[step](job.value, request, signal) });
+      }
       case 'importVolume':
         return newBackupResult({ onlyDirectory: await this.#archives.stage(job.value, stream) });
       case 'exportVolume':
@@ -241,8 +254,12 @@ function logReadBy(job: NonNullable<BackupJob['job']>): ResticRepository | undef
 
 async function withService(job: RestoreVolumeJob, stream: ByteStream): Promise<RestoreVolumeJob> {
   if (job.load === undefined) return job;
-  const service = decodeOfflineService(concatBytes(await Array.fromAsync(piecesOf(stream))));
+  const service = decodeOfflineService(await wholeOf(stream));
   return { ...job, load: { ...job.load, service } };
+}
+
+async function wholeOf(stream: ByteStream): Promise<Uint8Array> {
+  return concatBytes(await Array.fromAsync(piecesOf(stream)));
 }
 
 function resultOf(snapshot: BackupSnapshot): BackupResult {

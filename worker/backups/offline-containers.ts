@@ -5,6 +5,7 @@ import { containerPathOf } from '../../common/pure/volumes/image-volumes.ts';
 import { errorOf, unlessCode } from '../../common/run/failures.ts';
 import type { OfflineService } from '../../proto/gen/backups.ts';
 import { deadlines } from '../deadlines.ts';
+import type { ContainerSpec } from '../../proto/gen/specs.ts';
 
 const label = 'shoal.offline';
 /** A server may also end through its stop signal's default action. */
@@ -29,6 +30,8 @@ export interface OfflineRun {
   readonly hidden: readonly string[];
   /** Further variables, as `NAME=value`. */
   readonly env: readonly string[];
+  /** A directory is a volume's own, so the container is stopped before it is removed, and no task may start beside it. */
+  readonly isOnLiveData?: boolean;
 }
 
 export interface OfflineContainer {
@@ -44,6 +47,8 @@ export class OfflineContainers {
   readonly #parts: OfflineParts;
   /** The names of the containers that are in use. */
   readonly #names = new Set<string>();
+  /** No container is left from an earlier daemon or a failed removal. */
+  #isSwept = false;
 
   constructor(parts: OfflineParts) {
     this.#parts = parts;
@@ -60,7 +65,7 @@ export class OfflineContainers {
     await using prepared = await prepareOffline(run.service, signal);
     this.#names.add(name);
     try {
-      await this.#remove(name, signal);
+      await this.#remove(name, run.isOnLiveData === true, signal);
       const { Id: id } = await engine.createContainer(name, bodyOf(prepared.body, run), signal);
       await engine.startContainer(id, signal);
       await work({
@@ -70,15 +75,28 @@ export class OfflineContainers {
       });
     } finally {
       // Also after a cancellation. `removeLeftovers` tries again.
-      await errorOf(this.#remove(name, new AbortController().signal));
+      const removal = this.#remove(name, run.isOnLiveData === true, new AbortController().signal);
+      if (await errorOf(removal)) this.#isSwept = false;
       this.#names.delete(name);
     }
   }
 
   /** Removes the containers of an earlier daemon. */
   async removeLeftovers(signal: AbortSignal): Promise<void> {
-    for (const { Id, Names } of await this.#parts.engine.listContainers({ label: [label] }, signal))
-      if (!Names.some((name) => this.#names.has(name.slice(1)))) await this.#remove(Id, signal);
+    for (const { id, isOnLiveData } of await this.#leftovers(signal))
+      await this.#remove(id, isOnLiveData, signal);
+    this.#isSwept = true;
+  }
+
+  /** True if a container of an earlier daemon may still run a server on a volume. */
+  async hasLiveLeftover(signal: AbortSignal): Promise<boolean> {
+    return !this.#isSwept && (await this.#leftovers(signal)).some((one) => one.isOnLiveData);
+  }
+
+  async #leftovers(signal: AbortSignal): Promise<readonly { id: string; isOnLiveData: boolean }[]> {
+    return (await this.#parts.engine.listContainers({ label: [label] }, signal))
+      .filter(({ Names }) => !Names.some((name) => this.#names.has(name.slice(1))))
+      .map(({ Id, Labels }) => ({ id: Id, isOnLiveData: Labels[label] === 'live' }));
   }
 
   async #ending(id: string, signal: AbortSignal): ReturnType<OfflineContainer['ending']> {
@@ -100,10 +118,21 @@ export class OfflineContainers {
       throw refused(`the temporary server did not stop cleanly, but exited with code ${code}`);
   }
 
-  async #remove(container: string, signal: AbortSignal): Promise<void> {
+  async #remove(container: string, stopsFirst: boolean, signal: AbortSignal): Promise<void> {
+    const { engine } = this.#parts;
+    const seconds = deadlines.offlineStopMs / 1000;
+    if (stopsFirst) await unlessCode('notFound', engine.stopContainer(container, seconds, signal));
     const options = { force: true, volumes: true };
-    await unlessCode('notFound', this.#parts.engine.removeContainer(container, options, signal));
+    await unlessCode('notFound', engine.removeContainer(container, options, signal));
   }
+}
+
+export function withContainer(service: OfflineService, fields: Partial<ContainerSpec>): OfflineService {
+  const { assignment } = service;
+  const { spec } = assignment ?? {};
+  if (!assignment || !spec?.container) return service;
+  const container = { ...spec.container, ...fields };
+  return { ...service, assignment: { ...assignment, spec: { ...spec, container } } };
 }
 
 /** The container has none of the task's labels, so neither the agent nor a proxy takes it for a task. */
@@ -124,7 +153,7 @@ function bodyOf(task: ContainerCreateBody, run: OfflineRun): ContainerCreateBody
   return {
     ...task,
     Env: [...(task.Env ?? []), ...run.env],
-    Labels: { [label]: 'true' },
+    Labels: { [label]: run.isOnLiveData ? 'live' : 'true' },
     Tty: false,
     Healthcheck: { Test: ['NONE'] },
     HostConfig: {

@@ -22,7 +22,7 @@ import type { BackupFiles, PathFiles, PathTarget, Repository, StoredSnapshot } f
 import { asTagValue, describeSnapshot, factOf, findSnapshot, validTag } from './snapshots.ts';
 import { refuseEmpty } from './dump-content.ts';
 import { isClash, loadDump, type DumpLoadParts } from './dump-load.ts';
-import { numericUser } from './offline-containers.ts';
+import { numericUser, type OfflineContainers } from './offline-containers.ts';
 import { fillWithin, requirePair } from './pair-filling.ts';
 import { deadlines } from '../deadlines.ts';
 import type { ShadowCopies } from './shadow-port.ts';
@@ -32,7 +32,14 @@ import { readKept } from './kept-data.ts';
 import { unlessCode } from '../../common/run/failures.ts';
 
 /** Writes a volume's new content as the only entry of `target`. */
-type Fill = (target: string, hold: Pick<Hold, 'signal' | 'report'>) => Promise<void>;
+type Fill = (target: string, hold: Hold) => Promise<void>;
+
+/** The new content of a volume. `what` names it in a refusal for lack of space. */
+interface Content {
+  readonly id?: string;
+  readonly what?: string;
+  readonly sizeBytes: number;
+}
 
 export interface VolumeRestoreParts extends DumpLoadParts, ReplayParts {
   readonly copies: LocalCopies;
@@ -41,11 +48,16 @@ export interface VolumeRestoreParts extends DumpLoadParts, ReplayParts {
   readonly shadows: ShadowCopies;
 }
 
-/** Settles a swap that a crash has interrupted, before a task starts on the volume. */
-export function swapRepair(files: BackupFiles): CopyRepair {
+/** Settles a swap that a crash has interrupted, and stops the server of an interrupted upgrade, before a task starts on the volume. */
+export function swapRepair(files: BackupFiles, offline?: OfflineContainers): CopyRepair {
   return {
-    isNeeded: async (volume) => !isHostPath(volume.name) && (await files.isUnsettled(volume)),
-    run: (volume) => files.settle(volume),
+    isNeeded: async (volume, signal) =>
+      !isHostPath(volume.name) &&
+      ((await files.isUnsettled(volume)) || (await offline?.hasLiveLeftover(signal)) === true),
+    run: async (volume, signal) => {
+      if (await offline?.hasLiveLeftover(signal)) await offline?.removeLeftovers(signal);
+      await files.settle(volume);
+    },
   };
 }
 
@@ -226,9 +238,9 @@ export class VolumeRestore {
     const ownBytes = await repository.restoredBytes(snapshot, signal);
     const sizeBytes = ownBytes + (log?.sizeBytes ?? 0);
     let replay: LogReplay | undefined;
-    await this.#stageWith(
+    await this.stageWith(
       job,
-      { snapshot: { ...snapshot, sizeBytes }, signal },
+      { ...snapshot, sizeBytes }, signal,
       async (target, hold) => {
         const wrote = this.#parts.copies.count(job.name, ownBytes);
         await repository.restore(snapshot.id, target, hold.signal, { wrote });
@@ -256,7 +268,7 @@ export class VolumeRestore {
       rest: readonly RestoreVolumeJob[],
       outer: AbortSignal,
     ): Promise<void> =>
-      this.#stageWith(one, { snapshot, signal: outer }, async (target, hold) => {
+      this.stageWith(one, snapshot, outer, async (target, hold) => {
         directories.set(one.name, await files.fillEmpty(target, owner));
         const [next, ...others] = rest;
         if (next !== undefined) {
@@ -272,12 +284,10 @@ export class VolumeRestore {
   }
 
   /** Does nothing if the operation has staged the volume already. */
-  #stageWith(
+  stageWith(
     job: RestoreVolumeJob,
-    {
-      snapshot: { id, sizeBytes },
-      signal: outer,
-    }: { snapshot: BackupSnapshot; signal: AbortSignal },
+    { id = noSnapshot, what = 'the snapshot', sizeBytes }: Content,
+    outer: AbortSignal,
     fill: Fill,
   ): Promise<void> {
     const { copies, files, paths } = this.#parts;
@@ -296,7 +306,7 @@ export class VolumeRestore {
       if (existing !== undefined) await files.discard(existing);
       using _ =
         existing?.pairId === undefined
-          ? await copies.claim('the snapshot', sizeBytes, signal)
+          ? await copies.claim(what, sizeBytes, signal)
           : undefined;
       const volume = existing ?? (await this.#create(job, signal));
       // A swap marks a stale copy as incoming, so the mark says nothing after an earlier attempt.

@@ -11,7 +11,6 @@ import type { TemplateNode } from '../../common/pure/template/task-context.ts';
 import { nodeVolumesHandlers, volumeHomesClient } from '../../proto/rpc/volumes.ts';
 import { BackupServer, type BackupServerParts } from '../backups/backup-server.ts';
 import type { BackupPorts } from '../backups/port.ts';
-import { swapRepair } from '../backups/volume-restore.ts';
 import { Inventory } from './inventory.ts';
 import { LocalCopies } from './local-copies.ts';
 import { moveDestination } from './moves/move-destination.ts';
@@ -99,7 +98,8 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   const copies = new LocalCopies({ ...parts, host: retryingHost(host, clock), changed: refresh });
   const pairs =
     standbyHost && host.pairs && new NodePairs({ ...parts, host: host.pairs, standbyHost, copies });
-  const repair = backupPorts && swapRepair(backupPorts.files);
+  const backups = backupPorts && new BackupServer({ ...parts, ...backupPorts, copies });
+  const repair = backups?.repair;
   const guard = new StartGuard({ copies, repair, node: parts.node, log });
   const server = new VolumeServer({ ...parts, copies, pairs, files: backupPorts?.files });
   const calls = nodeVolumesHandlers(server);
@@ -112,7 +112,6 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   if (move !== undefined) streams.push(moveSource(move), moveDestination(move));
   if (move && pairs) streams.push(moveConversion({ ...move, nodeId, pairs }));
   const frozen: { ids: readonly string[] } = { ids: [] };
-  const backups = backupPorts && new BackupServer({ ...parts, ...backupPorts, copies });
   if (backupPorts && backups) {
     streams.push(backups);
     jobs.push(

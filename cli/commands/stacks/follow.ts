@@ -2,7 +2,7 @@ import { shortId } from '../../../common/pure/ids.ts';
 import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { healthNoteOf, withHealthNote } from '../../../common/pure/docker/health-note.ts';
 import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
-import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
+import type { ReleaseStateName, ReleaseStatus, StackPlan , UpgradeReport } from '../../../proto/http/stacks.ts';
 import { printable, printableLog } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
@@ -84,6 +84,7 @@ export async function followRelease(
   const status = await awaitEnd(context, Stack, number, signal);
   for (const { Warning } of status.Services)
     if (Warning !== undefined) context.err(`Warning: ${printable(Warning)}\n`);
+  for (const one of status.Upgrades ?? []) context.err(`${printable(upgradeText(one))}\n`);
   const { SiteFailure } = status;
   if (Checkpoint?.State !== 'skipped') ({ Checkpoint } = status);
   if (Checkpoint) context.err(`${printable(checkpointText(Checkpoint))}\n`);
@@ -114,6 +115,13 @@ export async function followRelease(
     conclude(status.State, `${release} ${verdictText(status)}`, exitCode, SiteFailure);
   }
   return status.Services;
+}
+
+function upgradeText({ Service, To, DownSeconds, RehearsalOf }: UpgradeReport): string {
+  const done = `${Service} runs ${To}`;
+  return RehearsalOf
+    ? `${done}. The same upgrade of ${RehearsalOf} will keep its clients out for about ${DownSeconds} s.`
+    : `${done}, and was down for ${DownSeconds} s. Its old files stay until "shoal volume prune".`;
 }
 
 function followAdvice(stack: string): string {

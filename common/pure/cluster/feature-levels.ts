@@ -53,6 +53,8 @@ export const featureLevel = {
   rewind: 8,
   /** A stop, a start or a restart of a service keeps the spec that a rollback restores. */
   keptPrevious: 8,
+  /** A release converts the files of a PostgreSQL for its new image. */
+  postgresUpgrades: 8,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

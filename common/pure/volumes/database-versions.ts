@@ -139,16 +139,22 @@ export function isPostgresMajor({ kind, from, to }: VersionStep): boolean {
   return kind !== 'collation' && from.product === 'PostgreSQL' && to.product === 'PostgreSQL';
 }
 
-export const postgresGuide = 'the guide docs/guides/postgres-upgrade.md';
+/** True for the steps in which a release converts PostgreSQL's files. */
+export function isPostgresUpgrade(step: VersionStep): boolean {
+  return step.kind === 'collation' || (step.kind === 'upgrade' && isPostgresMajor(step));
+}
+
+const postgresGuide = 'the guide docs/guides/postgres-upgrade.md';
 
 /** Says what a step does to the data of `service`. A schedule's notice has room for 250 characters. */
 export function stepText(service: string, step: VersionStep): string {
   const change = `${service} changes from ${step.from.text} to ${step.to.text}`;
   if (step.kind === 'collation')
-    return `${change}, which may sort text differently. Afterwards, ${reindexAdvice(step)}.`;
+    return `${change}, which may sort text differently. Unless a release rebuilds its indexes, ${reindexAdvice(step)}.`;
   if (step.kind === 'downgrade') return `${change}, which may not read the newer version's data.`;
-  const guide = isPostgresMajor(step) ? ` See ${postgresGuide}.` : '';
-  return `${change}, which may refuse its data or convert it for good.${guide}`;
+  return isPostgresMajor(step)
+    ? `${change}, which needs its data upgraded by a release: see ${postgresGuide}.`
+    : `${change}, which may refuse its data or convert it for good.`;
 }
 
 /** PostgreSQL records a collation's version from 15 on, and only that of glibc. */

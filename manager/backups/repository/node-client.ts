@@ -7,6 +7,10 @@ import {
   decodeBackupResult,
   encodeBackupJob,
   encodeOfflineService,
+  encodePostgresUpgrade,
+  newUpgradeFacts,
+  type PostgresUpgrade,
+  type UpgradeFacts,
   newBackUpVolumeJob,
   newHousekeepingJob,
   newLogShipping,
@@ -93,6 +97,16 @@ export class NodeBackupClient {
     });
     if (service === undefined) return await this.#run({ kind: step, value }, signal);
     return await this.#upload({ kind: step, value }, [encodeOfflineService(service)], signal);
+  }
+
+  async upgrade(
+    kind: 'checkUpgrade' | 'stageUpgrade',
+    value: RestoreVolumeJob,
+    request: PostgresUpgrade,
+    signal: AbortSignal,
+  ): Promise<UpgradeFacts> {
+    const result = await this.#upload({ kind, value }, [encodePostgresUpgrade(request)], signal);
+    return result.upgrade ?? newUpgradeFacts();
   }
 
   async shipLog(job: ShipLogJob, signal: AbortSignal): Promise<LogShipping> {

@@ -15,7 +15,7 @@ const runtimePath = /^\/(?:tmp|run|var\/(?:run|log|tmp))(?:\/|$)/;
 /** What a node needs to run a slot's image beside its task. It can write to nothing that the task uses. */
 export function offlineService(
   view: StoreView,
-  { service, slot }: SlotUses,
+  { service, slot }: Pick<SlotUses, 'service' | 'slot'>,
   id: string,
 ): OfflineService {
   const { spec } = service.current;

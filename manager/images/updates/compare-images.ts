@@ -10,7 +10,6 @@ import {
 import { databaseAtPath, serverOfImage } from '../../../common/pure/volumes/databases.ts';
 import type { ImageBuild } from '../../../proto/gen/images.ts';
 import type { SeenImage } from '../../../proto/gen/objects.ts';
-import type { StackPlan } from '../../../proto/http/stacks.ts';
 import { imageFetchesClient, imageOriginsClient } from '../../../proto/rpc/images.ts';
 import { deadlines } from '../../deadlines.ts';
 import { dataOfSpec } from '../../stacks/data/rules/data-record.ts';
@@ -25,7 +24,6 @@ import type { StoreView } from '../../store/view.ts';
 import { seenDatabases } from '../../volumes/rules/databases/seen-databases.ts';
 import { unlessFailed } from '../unless-failed.ts';
 import type { Move } from './plan-update.ts';
-import { withSteps } from '../../stacks/plan/versions.ts';
 import type { NodeAccess } from '../../leader/node-step.ts';
 
 /** Undefined if no node says. */
@@ -51,10 +49,9 @@ async function nextBuild(
   nodes: NodeAccess,
   task: TaskRow,
   { group, digest }: Move,
-  deadlineMs: number,
 ): Promise<ImageBuild> {
   const channel = nodes.channelTo(task.nodeId);
-  const options = { signal: nodes.signal, deadlineMs };
+  const options = { signal: nodes.signal, deadlineMs: deadlines.imageFetchMs };
   const image = `${group.tag}@${digest}`;
   await imageFetchesClient(channel).fetchImage(
     { ...fetchRequestOf(nodes.view, group.spec), image },
@@ -75,7 +72,7 @@ export async function compareBuilds(
   for (const { member, task } of samples) {
     const old = await runningBuild(nodes, member, task);
     if (old === undefined) continue;
-    const { fingerprint } = await nextBuild(nodes, task, move, deadlines.imageFetchMs);
+    const { fingerprint } = await nextBuild(nodes, task, move);
     if (fingerprint !== old.fingerprint) return { fingerprint };
     same += 1;
   }
@@ -90,24 +87,9 @@ interface ServiceStep {
   readonly step: VersionStep | 'unknown';
 }
 
-/** Adds the known steps to the plan of an update. The release compares the versions again once it has the images. */
-export async function withVersionSteps(
-  nodes: NodeAccess,
-  plan: StackPlan,
-  moves: readonly Move[],
-): Promise<StackPlan> {
-  const all = await Promise.all(moves.map((one) => stepsOf(nodes, one, deadlines.plannedPullMs)));
-  const known = all
-    .flat()
-    .flatMap(({ name, step }) =>
-      step === 'unknown' ? [] : { name, text: stepText(name, step), refusal: whyForbidden(step) },
-    );
-  return withSteps(plan, known);
-}
-
 /** No person has chosen a schedule's image, so it also stops at a version that it cannot tell. */
 export async function whyOneWay(nodes: NodeAccess, move: Move): Promise<string | undefined> {
-  const [first] = await stepsOf(nodes, move, deadlines.imageFetchMs);
+  const [first] = await stepsOf(nodes, move);
   if (!first) return undefined;
   const { name, database, step } = first;
   return step === 'unknown'
@@ -118,7 +100,6 @@ export async function whyOneWay(nodes: NodeAccess, move: Move): Promise<string |
 async function stepsOf(
   nodes: NodeAccess,
   move: Move,
-  pullMs: number,
 ): Promise<readonly ServiceStep[]> {
   const ask = async (member: TagMember): Promise<readonly ServiceStep[]> => {
     const { name, row } = member;
@@ -128,7 +109,7 @@ async function stepsOf(
     if (!database) return [];
     const next =
       old && task
-        ? await unlessFailed(nextBuild(nodes, task, move, pullMs), nodes.signal)
+        ? await unlessFailed(nextBuild(nodes, task, move), nodes.signal)
         : undefined;
     const step = stepBetween(old, next?.database ?? '');
     if (step === 'none' || (step === 'unknown' && tagFixesMajor(move.group.tag))) return [];

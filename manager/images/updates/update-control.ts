@@ -34,7 +34,7 @@ import { PlanLookups } from '../../stacks/plan/lookups.ts';
 import type { Planned } from '../../stacks/plan/plan.ts';
 import { Planner, type StackParts } from '../../stacks/plan/planner.ts';
 import { startRelease } from '../../stacks/release/staging.ts';
-import { runningBuild, withVersionSteps } from './compare-images.ts';
+import { runningBuild } from './compare-images.ts';
 import { findNewerTags } from './list-tags.ts';
 import {
   goalOfUpdate,
@@ -48,6 +48,8 @@ import {
 import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import { freshView } from '../../controlapi/fresh-view.ts';
 import { nodesOf } from '../../controlapi/control-parts.ts';
+import { jobPartsOf } from '../../backups/repository/node-jobs.ts';
+import { withVersionQuestions } from '../../stacks/plan/versions.ts';
 
 /** `nodeId` is this manager's node, which lists tags. */
 
@@ -111,7 +113,8 @@ export class UpdateControl implements UpdateApi {
       },
       errors,
     );
-    const asked = plan.Errors.length > 0 ? plan : await withVersionSteps(nodes, plan, moves);
+    const jobs = jobPartsOf(this.#parts);
+    const { plan: asked } = await withVersionQuestions({ ...nodes, jobs }, { ...bare, plan }, {});
     const repeats = moves
       .filter(({ group, digest }) => isTried(view, group, digest))
       .map(({ group }) =>

@@ -14,7 +14,7 @@ import { hasRestoreGaps, lostImage } from '../../images/rules/lost-image.ts';
 import { whyNotRehearsed } from './rehearsal-mounts.ts';
 import { isSameContainer, isSameVersion } from '../tasks/same-container.ts';
 import { isServing, servesTraffic } from '../tasks/serving.ts';
-import { isHeldByData, isHeldByReturn, servicesWithNewHold } from '../../stacks/rules/data-hold.ts';
+import { isHeldByData, isHeldByReturn, isUpgrading, returnOf, servicesWithNewHold } from '../../stacks/rules/data-hold.ts';
 
 /** Why a service may not start new tasks yet. */
 export interface Hold {
@@ -55,6 +55,7 @@ export function placementHold(
   // The table of operations holds the current tasks of a job.
   if (!(service.job && revision === service.current) && isHeldByData(view, service, revision))
     return holdFor(["the rollback of its stack's data"]);
+  if (isUpgrading(returnOf(view, revision))) return holdFor(['the upgrade of its data']);
   if (isHeldByReturn(view, revision)) return holdFor(['the copy of its volumes']);
   const reason = isRehearsal(view) ? whyNotRehearsed(revision.spec) : undefined;
   if (reason !== undefined) return { reason, restMs: undefined };

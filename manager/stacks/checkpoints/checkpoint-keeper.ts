@@ -42,6 +42,9 @@ import { extensionStepMs } from '../release/rules/extensions.ts';
 import { afterFailure, faultWith } from '../release/rules/progress.ts';
 import { stateChangeDraft } from '../release/rules/state-change.ts';
 import { storedText } from '../../backups/rules/backups.ts';
+import { upgradeIn } from '../postgres-upgrade/rules/progress.ts';
+import { UpgradeRunner } from '../postgres-upgrade/upgrade-runner.ts';
+import { isUpgrading } from '../rules/data-hold.ts';
 
 /** A release that has no image to fetch begins its checkpoint sooner. */
 const prepareAfterMs = 2500;
@@ -51,7 +54,7 @@ const removalRetryMs = 10_000;
 type Parts = NodeJobParts & NodeChannels & LeaderJobParts & { readonly log: Log };
 type Work = (signal: AbortSignal) => Promise<void>;
 
-/** The leader's job that takes the checkpoints for which releases wait, and has nodes delete the copies that no record names. */
+/** The leader's job that takes the checkpoints and runs the upgrades for which releases wait, and has nodes delete the copies that no record names. */
 export class CheckpointKeeper {
   readonly #parts: Parts;
   readonly #term: number;
@@ -103,6 +106,11 @@ export class CheckpointKeeper {
         kept.add(way.copyId);
         if (way.phase === ReturnPhase.returnCopying && !active?.failure)
           due.set(key, (signal) => this.#copyStopped(stack.id, way, key, signal));
+        const upgrade = active && isUpgrading(way) && upgradeIn(active, way.serviceId);
+        if (upgrade && (!active.failure || way.phase === ReturnPhase.returnSwapping)) {
+          const parts = { ...this.#parts, writer: this.#writer };
+          due.set(key, (signal) => new UpgradeRunner(parts, stack.id, active, upgrade).run(signal));
+        }
       }
       for (const { checkpoint } of withCopies(stack.releases)) kept.add(checkpoint.id);
     }

@@ -10,7 +10,7 @@ import { isReporting } from '../../store/node-status.ts';
 import { knownImages, versionOf } from '../data/rules/data-record.ts';
 import {
   isOfVersion,
-  leavesDirectory,
+  startsAfresh,
   versionOfFiles,
   type DatabaseData,
   type KnownImages,
@@ -34,6 +34,8 @@ interface FoundStep {
   /** Undefined unless the step is known to be one-way. */
   readonly step?: VersionStep;
   readonly images: KnownImages;
+  /** What the node has found in the volume of a PostgreSQL. */
+  readonly copy?: VolumeCopy | undefined;
   /** Says what to do if only the slow pull of the new image has kept the step unknown. */
   readonly unpulled?: string;
 }
@@ -49,19 +51,19 @@ export async function findStep(
   const node = nodeOfData(view, data.mount.volume);
   const images = new Map(knownImages(view, stack));
   const { copy, isLate } = node ? await readFacts(nodes, node, data, { ...pull, images }) : {};
-  if (leavesDirectory(images, data) && data.mount.pgdata !== data.pgdata) return { images };
   const old = versionOf(images, data.mount.image);
   const next = pull.built ?? versionOf(images, imageOf(data.spec));
   // The files know better than the last image, which may never have run on them.
   const files = versionOfFiles(view, images, data, copy);
   const ofFiles = stepBetween(files, next);
   const step = typeof ofFiles === 'object' ? ofFiles : stepBetween(old, next);
+  if (startsAfresh(images, data, step)) return { images };
   if (step === 'unknown' && node && isLate && old !== '') {
     const unpulled = `node ${nodeName(node)} is too slow to pull the new image, whose version may be a one-way step from ${old}: run "docker pull ${pinnedImage(view, data.spec)}" there, and repeat the command.`;
     return { images, unpulled };
   }
   if (typeof step === 'string') return { images };
-  return isOfVersion(files, next) && step.kind !== 'collation' ? { images } : { images, step };
+  return isOfVersion(files, next) && step.kind !== 'collation' ? { images } : { images, step, copy };
 }
 
 /** Has the node pull the new image, and adds what it finds in both images to `images`. */

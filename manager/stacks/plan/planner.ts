@@ -50,6 +50,7 @@ import { withVersionQuestions } from './versions.ts';
 import { planNames } from './names.ts';
 import { PlanLookups } from './lookups.ts';
 import { nodesOf, nowMsOf, type ControlParts } from '../../controlapi/control-parts.ts';
+import { jobPartsOf } from '../../backups/repository/node-jobs.ts';
 
 const keyBytes = 32;
 
@@ -130,7 +131,7 @@ export class Planner {
       goalOf,
     );
     if (planned.plan.Denied === true) return planned;
-    const asked = await withVersionQuestions(nodes, planned, project);
+    const asked = await withVersionQuestions({ ...nodes, jobs: jobPartsOf(this.#parts) }, planned, project);
     const whole = project.oneOff ? asked : planCheckpoint(view, asked, project);
     const names = planNames(view, stack, project);
     const sealed = { ...whole, names, plan: { ...whole.plan, Lookups: lookups.sealed } };

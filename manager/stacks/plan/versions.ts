@@ -1,5 +1,6 @@
 // Asks before a deploy or a rollback gives a database's data an image that is a one-way step away.
 import {
+  isPostgresMajor,
   stepBetween,
   stepText,
   whyForbidden,
@@ -29,25 +30,37 @@ import type { Nodes } from './local-images.ts';
 import type { ServicePlan } from './service.ts';
 import type { Planned } from './plan.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { NodeJobParts } from '../../backups/repository/node-jobs.ts';
+import { planUpgrade } from '../postgres-upgrade/plan-upgrade.ts';
+import { copiedData, settledQuestions, upgradeOf } from '../postgres-upgrade/rules/upgrades.ts';
 
 interface Change extends DatabaseData {
   readonly service: ServicePlan;
   /** The version that the client has found in an image that it has yet to push. */
-  readonly built: string | undefined;
+  readonly built?: string | undefined;
+  /** The stack from which `--data-from` copies the data. */
+  readonly source?: string;
 }
 
 interface StepNote {
   readonly name: string;
   readonly text: string;
   readonly refusal: string | undefined;
+  /** The questions about the service's mounts that the step makes needless. */
+  readonly settles?: readonly string[];
+  /** The step changes only a copy, and so needs no answer. */
+  readonly isRehearsal?: boolean;
 }
+
+/** The plan's view of the nodes, which can also run their jobs. */
+type JobNodes = Nodes & { readonly jobs: NodeJobParts };
 
 /**
  * Adds the questions.
  * @param returning the volumes that a data rollback brings back with their version
  */
 export async function withVersionQuestions(
-  nodes: Nodes,
+  nodes: JobNodes,
   planned: Planned,
   {
     builtVersions,
@@ -55,7 +68,7 @@ export async function withVersionQuestions(
   }: Pick<Project, 'builtVersions'> & { readonly returning?: DataRollback['volumes'] | undefined },
 ): Promise<Planned> {
   const { view } = nodes;
-  const { plan } = planned;
+  const { plan, copy } = planned;
   if (plan.Errors.length > 0) return planned;
   // The volume may come from another stack.
   const others = view.rows(Table.stacks).filter(({ id }) => id !== plan.Stack);
@@ -64,20 +77,27 @@ export async function withVersionQuestions(
     ...others.flatMap(({ memory }) => memory.data?.mounts ?? []),
   ];
   const leaving = planned.services.flatMap((one) => (one.action === 'remove' ? one.spec.name : []));
-  const changes = planned.services.flatMap((service) => {
+  const [source] = copy?.sources ?? [];
+  const returned: string[] = [];
+  const changes = planned.services.flatMap((service): Change | [] => {
     const spec = service.spec.oneOff ? serverOfOneOff(plan.Stack, service) : service.spec;
-    const data = spec && service.restarts ? databaseData(view, record, spec, leaving) : undefined;
-    if (!data || returning.some(({ name }) => name === data.mount.volume)) return [];
-    if (service.spec.oneOff && data.mount.isOfImage) return [];
+    if (!spec || !service.restarts) return [];
+    const copied = copy && source && copiedData(view, source, copy.unfilled, spec);
+    const data = copied || databaseData(view, record, spec, leaving);
+    if (!data || (service.spec.oneOff && data.mount.isOfImage)) return [];
+    if (returning.some(({ name }) => name === data.mount.volume)) {
+      returned.push(...settledQuestions(service.name, data.mount));
+      return [];
+    }
     // The plan has the running image in place of one that is yet to be pushed.
     const built = service.pendingImage && builtVersions?.get(canonicalTag(imageOf(data.spec)));
     const isDue = service.pendingImage ? built : changesImage(view, data);
-    return isDue ? { ...data, service, built } : [];
+    return isDue ? { ...data, service, built, ...(copied && { source }) } : [];
   });
-  const found = await Promise.all(changes.map((one) => notesOf(nodes, planned, one)));
-  const asked = found.flat();
-  if (asked.length === 0) return planned;
-  return { ...planned, plan: withSteps(plan, asked) };
+  const steps = (await Promise.all(changes.map((one) => notesOf(nodes, planned, one)))).flat();
+  const settled = new Set([...returned, ...steps.flatMap(({ settles }) => settles ?? [])]);
+  const Questions = plan.Questions.filter(({ ID }) => !settled.has(ID));
+  return { ...planned, plan: withSteps({ ...plan, Questions }, steps) };
 }
 
 /** The service in whose place a one-off starts a database's server; undefined if it runs another program. */
@@ -88,27 +108,45 @@ function serverOfOneOff(stack: string, { name, spec }: ServicePlan): ServiceSpec
   return { ...spec, name: `${stack}_${name}`, mode: undefined, oneOff: undefined };
 }
 
-/** A step that the product forbids is an error, and any other a question. */
-export function withSteps(plan: StackPlan, steps: readonly StepNote[]): StackPlan {
+/** A step that cannot work is an error, and any other a question. */
+function withSteps(plan: StackPlan, steps: readonly StepNote[]): StackPlan {
   const errors = steps.flatMap(({ name, refusal }) =>
     refusal ? { Service: name, Message: refusal } : [],
   );
-  const asked = steps.flatMap(({ name, refusal, text }) =>
-    refusal ? [] : planQuestion(`major/${name}`, text),
+  const allowed = steps.filter(({ refusal }) => !refusal);
+  const asked = allowed.flatMap(({ name, text, isRehearsal }) =>
+    isRehearsal ? [] : planQuestion(`major/${name}`, text),
   );
-  return withErrors({ ...plan, Questions: [...plan.Questions, ...asked] }, errors);
+  const told = allowed.flatMap(({ text, isRehearsal }) => (isRehearsal ? { Message: text } : []));
+  const Questions = [...plan.Questions, ...asked];
+  return withErrors({ ...plan, Questions, Warnings: [...plan.Warnings, ...told] }, errors);
 }
 
-async function notesOf(nodes: Nodes, planned: Planned, change: Change): Promise<StepNote[]> {
-  const { name, spec } = change.service;
-  const pull = { limitMs: deadlines.plannedPullMs, built: change.built };
-  const { step, images, unpulled } = await findStep(nodes, planned.plan.Stack, change, pull);
+async function notesOf(nodes: JobNodes, planned: Planned, change: Change): Promise<StepNote[]> {
+  const { view, signal } = nodes;
+  const { service, source, built, mount } = change;
+  const { name, spec } = service;
+  const pull = { limitMs: deadlines.plannedPullMs, built };
+  const found = await findStep(nodes, source ?? planned.plan.Stack, change, pull);
+  const { step, images, unpulled, copy } = found;
   // A release compares the versions again once it has the image, and a one-off does not.
   if (!step) return spec.oneOff && unpulled ? [{ name, text: '', refusal: unpulled }] : [];
-  const back =
-    step.kind === 'downgrade' ? dataAdvice(nodes.view, planned, change, images) : pinAdvice(change);
+  const upgrade = spec.oneOff ? undefined : upgradeOf(view, images, change, step);
+  if (typeof upgrade === 'object') {
+    const { text, refusal } = await planUpgrade(nodes.jobs, name, { upgrade, data: change }, signal);
+    const settles = settledQuestions(name, mount);
+    return [{ name, text: text + pinAdvice(change), refusal, settles, isRehearsal: !!source }];
+  }
+  if (source) return [];
+  const isDowngrade = step.kind === 'downgrade';
+  const back = isDowngrade ? dataAdvice(view, planned, change, images) : pinAdvice(change);
   const advice = spec.oneOff ? ' To have a way back, add --checkpoint.' : back;
-  return [{ name, text: stepText(name, step) + advice, refusal: whyForbidden(step) }];
+  if (isDowngrade && isPostgresMajor(step) && copy?.databaseVersion === `${step.from.numbers[0]}`) {
+    const refusal = `${step.to.text} cannot read the files of ${step.from.text}.${back}`;
+    return [{ name, text: '', refusal, settles: settledQuestions(name, mount) }];
+  }
+  const why = upgrade ? ` This release cannot do that, because ${upgrade}.` : '';
+  return [{ name, text: stepText(name, step) + why + advice, refusal: whyForbidden(step) }];
 }
 
 /** Names the last checkpoint that the older version can read. */

@@ -24,12 +24,14 @@ import { faultWith } from './rules/progress.ts';
 import { isChanged, partsOf, putRelease, putStep, readReleases, readStep } from '../rules/stack.ts';
 import { noChange, type Scope } from './steps.ts';
 import { stepText, whyForbidden } from '../../../common/pure/volumes/database-versions.ts';
-import { databaseData, leavesDirectory, stepOf } from '../data/rules/database-changes.ts';
+import { databaseData, startsAfresh, stepOf } from '../data/rules/database-changes.ts';
 import { databasesToKeep } from '../rollback/rules/kept-databases.ts';
 import { loginsToKeep } from '../rollback/rules/kept-logins.ts';
 import { unchangedBecause } from '../../../common/pure/stacks/unchanged-cause.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
 import type { Stage } from './stages.ts';
+import { upgradeIn } from '../postgres-upgrade/rules/progress.ts';
+import { settledQuestions, upgradeOf, upgradeOfPart, whyMisplaced } from '../postgres-upgrade/rules/upgrades.ts';
 
 /** Bounds what a rollback of many services adds to its verdict. */
 const verdictLengthMax = 4000;
@@ -67,8 +69,9 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): R
   const transition = forwardTransition(view, stack.id, release);
   // The plan has settled what does not depend on the images, with facts that only the client had.
   const settled = checkTransition({ ...transition, images: new Map() }).map(({ text }) => text);
+  const answers = [...stack.releases.answers, ...needlessQuestions(scope)];
   const open = [...checkTransition(transition), ...unaskedSteps(scope)].filter(
-    (one) => blocks(one, stack.releases.answers) && !settled.includes(one.text),
+    (one) => blocks(one, answers) && !settled.includes(one.text),
   );
   if (open[0] === undefined) return [];
   const fault = faultWith(open[0].service, unchangedBecause(causeOf(open)));
@@ -76,6 +79,18 @@ export function checkFetched(scope: Scope, fetches: ImageFetches | undefined): R
     ({ spec }) => release.isScheduled && open.some(({ service }) => service === spec.name),
   );
   return [{ kind: 'fatal', fault, refuses }];
+}
+
+/** A database finds its data at its new path if the release upgrades that data, or brings it back. */
+function needlessQuestions({ view, stack, release }: Scope): readonly string[] {
+  return partsOf(view, release).flatMap((part) => {
+    const { name, service, serviceId } = part.spec;
+    const data = service && databaseData(view, stack.memory.data?.mounts ?? [], service);
+    if (!data) return [];
+    const isReturned = release.data?.volumes.some((one) => one.name === data.mount.volume);
+    const upgrade = upgradeIn(release, serviceId) ?? upgradeOfPart(view, stack, release, part);
+    return isReturned || upgrade ? settledQuestions(name, data.mount) : [];
+  });
 }
 
 /** Names the first refusal, or else all questions with the flags that answer them. */
@@ -104,8 +119,9 @@ function unaskedSteps({ view, stack, release }: Scope): readonly DataFinding[] {
     if (!data || release.data?.volumes.some((one) => one.name === data.mount.volume)) return [];
     const step = stepOf(images, data);
     if (typeof step === 'string') return [];
-    if (leavesDirectory(images, data) && data.mount.pgdata !== data.pgdata) return [];
-    const refusal = whyForbidden(step);
+    if (startsAfresh(images, data, step)) return [];
+    const upgrade = upgradeOf(view, images, data, step);
+    const refusal = typeof upgrade === 'object' ? whyMisplaced(upgrade) : whyForbidden(step);
     if (refusal) return { effect: 'refuse', service: name, text: refusal };
     // The plan has settled what the tags tell, and may have seen that the files fit.
     if (typeof stepOf(new Map(), data) === 'object') return [];
@@ -140,17 +156,14 @@ function blocks(finding: DataFinding, answers: readonly string[]): boolean {
  * Lets a step of a rollback add the data that it hides to the verdict.
  * @throws ShoalError `invalidSpec` if the step would start a second writer
  */
-export function checkedStepBack(
-  { view, stack, release }: Scope,
-  part: PartRow,
-  step: Draft,
-): Draft {
+export function checkedStepBack({ view, stack, release }: Scope, part: PartRow, step: Draft): Draft {
   const findings = checkTransition(backwardTransition(view, stack.id, release)).filter(
     ({ service }) => service === part.spec.name,
   );
   const refusal = findings.find(({ effect }) => effect === 'refuse');
   if (refusal && part.before) throw new ShoalError('invalidSpec', refusal.text);
-  const hidden = findings.filter(({ hidesData }) => hidesData).map(({ text }) => text);
+  const isUpgrade = upgradeIn(release, part.spec.serviceId) !== undefined;
+  const hidden = findings.filter(({ hidesData }) => hidesData && !isUpgrade).map(({ text }) => text);
   const { failure } = release;
   if (hidden.length === 0 || !failure || failure.cause.length > verdictLengthMax) return step;
   // The cause may quote a task's output, which must come last.

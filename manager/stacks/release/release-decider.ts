@@ -88,6 +88,7 @@ import {
   judge,
   unfinished,
 } from './stages.ts';
+import { inUpgradeOrder } from '../postgres-upgrade/rules/progress.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
@@ -318,7 +319,7 @@ function advance(scope: Scope, now: DecideTime, { probes, logins, routes }: Watc
     return succeed({ ...scope, release: { ...release, tally, ...results } });
   }
   if (verdict.cause.kind !== 'unready') return nowMs + routePollMs;
-  const due = withoutWaitingSites(scope, open, untried);
+  const due = inUpgradeOrder(scope, withoutWaitingSites(scope, open, untried));
   const { draft, refused } = firstAdmitted(due, (part) => forwardStep(scope, part));
   if (draft !== undefined) return nextSharedHomes(view, release, nowMs) ?? draft;
   // A service that is written later may give up the port or route that this one needs.

@@ -75,7 +75,7 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
   const all = [
     ...ops,
     ...endHold(scope.stack, serviceId),
-    ...returnOps(view, scope.stack, release, part),
+    ...returnOps(scope, part),
   ];
   const draft = withTried(view, scope.stack, [part], { ...change, reason, ops: all });
   return stepOf(scope, part, draft, StepState.stepWritten);

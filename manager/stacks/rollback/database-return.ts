@@ -10,7 +10,7 @@ import {
   type DatabaseReturn,
   type Release,
 } from '../../../proto/gen/objects.ts';
-import { hasMetClients, newTasksOf } from '../rules/data-hold.ts';
+import { hasMetClients, isUpgrading, newTasksOf } from '../rules/data-hold.ts';
 import { putRelease, readReleases } from '../rules/stack.ts';
 import type { Draft } from '../../store/decider.ts';
 import { nodeIs } from '../../store/node-status.ts';
@@ -28,6 +28,7 @@ import { deadlineOf } from '../release/rules/deadline.ts';
 import { hasUnseenClients } from './rules/returnable.ts';
 import type { Next } from '../release/stages.ts';
 import type { Scope } from '../release/steps.ts';
+import { backupAfterUpgrade, upgradeIn, withUpgrade } from '../postgres-upgrade/rules/progress.ts';
 
 /** The end of a volume's operation does not wake the decider. */
 const pollMs = 200;
@@ -37,16 +38,25 @@ export function nextReturn(scope: Scope): Next {
   const { view, release, nowMs } = scope;
   const open = release.returns.filter(({ phase }) => phase !== ReturnPhase.returnDone);
   const reached = open.find((one) => hasMetClients(view, release, one));
-  if (reached) return replacing(scope, reached, undefined);
+  if (reached) return closing(scope, reached);
   if (!release.failure || open.length === 0) return undefined;
   return open.map((one) => stepBack(scope, one)).find(Boolean) ?? nowMs + pollMs;
+}
+
+/** Ends the way back, because a client may have reached the new version. */
+function closing(scope: Scope, way: DatabaseReturn): Draft {
+  const release = withUpgrade(scope.release, way.serviceId, { endedAtMs: scope.nowMs });
+  const draft = replacing({ ...scope, release }, way, undefined);
+  const { reads, ops } = backupAfterUpgrade(scope, way.serviceId);
+  return { ...draft, reads: [...draft.reads, ...reads], ops: [...draft.ops, ...ops] };
 }
 
 /** Undefined while it waits. Without its return, the database stays on the new version. */
 function stepBack(scope: Scope, way: DatabaseReturn): Draft | undefined {
   const { view, release, nowMs } = scope;
   const { phase, copyId, volumes } = way;
-  if (phase === ReturnPhase.returnCopying) return replacing(scope, way, ReturnPhase.returnDone);
+  if (phase === ReturnPhase.returnSwapping) return undefined;
+  if (phase === ReturnPhase.returnCopying || isUpgrading(way)) return replacing(scope, way, ReturnPhase.returnDone);
   if (phase === ReturnPhase.returnReady) {
     // The release may have added such a client after the database.
     const spec = view.service(asId(way.serviceId))?.current.spec;
@@ -61,13 +71,17 @@ function stepBack(scope: Scope, way: DatabaseReturn): Draft | undefined {
     const text = isDone
       ? 'is back on its old version, with all that it had written'
       : `could not get the files of its old version back (${operation?.error || 'the restore was given up'})`;
-    const told = { ...scope, release: afterReturn(scope, way, text) };
+    const isSwapped = !isDone;
+    const after = withUpgrade(afterReturn(scope, way, text), way.serviceId, { isSwapped });
+    const told = { ...scope, release: after };
     return replacing(told, way, isDone ? ReturnPhase.returnDone : undefined);
   }
-  if (newTasksOf(view, release, way).filter(isPlaced).every(isTerminal))
-    return restoring(scope, way);
   const isLate = nowMs >= deadlineOf(view, release, [], nowMs).atMs();
   const isLost = rows.some((row) => nodeIs(homeNode(view, row), 'down'));
+  // The node may only be rebooting, and taking an upgrade back needs no more than a rename.
+  if (isLost && !isLate && upgradeIn(release, way.serviceId)) return undefined;
+  if (newTasksOf(view, release, way).filter(isPlaced).every(isTerminal))
+    return restoring(scope, way);
   return isLate || isLost ? replacing(scope, way, undefined) : undefined;
 }
 
@@ -85,13 +99,14 @@ function restoring(scope: Scope, way: DatabaseReturn): Draft {
     );
     return { ...draft, reads, ops };
   }
+  const replacedId = upgradeIn(scope.release, way.serviceId)?.keepAs;
   const ops = rows.flatMap((row) =>
     beginOperation([row], {
       id: way.copyId,
       kind: VolumeOperationKind.operationRestore,
       startedAtMs: nowMs,
       toNodeId: row.home.nodeId,
-      source: newCheckpointCopy({ id: way.copyId, name: row.id }),
+      ...(replacedId ? { replacedId } : { source: newCheckpointCopy({ id: way.copyId, name: row.id }) }),
       missedRuns: row.home.missedRuns,
     }),
   );

@@ -48,6 +48,11 @@ export function isHeldByReturn(view: StoreView, revision: SpecRevisionRow): bool
   return way.phase !== (isNew ? ReturnPhase.returnReady : ReturnPhase.returnDone);
 }
 
+/** True until the volume has the files of the new version, or the upgrade has failed. */
+export function isUpgrading(way: DatabaseReturn | undefined): boolean {
+  return way !== undefined && way.phase >= ReturnPhase.returnUpgradeWanted;
+}
+
 /** The tasks that the release has created with the database's new version. */
 export function newTasksOf(view: StoreView, release: Release, way: DatabaseReturn): TaskRow[] {
   return view

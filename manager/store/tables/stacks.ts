@@ -83,6 +83,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       levelOf: ({ history, removed }: StackReleases) =>
         levelNeeded({
           databaseReturns: [...removed, ...history].some(({ returns }) => returns.length > 0),
+          postgresUpgrades: [...removed, ...history].some(({ upgrades }) => upgrades.length > 0),
           neededCheckpoints: [...removed, ...history].some((one) => one.checkpoint?.isNeeded),
         }),
     },

@@ -38,7 +38,6 @@ import {
 } from './transition.ts';
 import { copiesOf } from '../rules/copies.ts';
 import { isAtOrBelow } from '../rules/databases/seen-databases.ts';
-import { postgresGuide } from '../../../common/pure/volumes/database-versions.ts';
 
 /** How a service comes to lack `old`. */
 type Loss = { readonly old: DataMount } & (
@@ -183,7 +182,7 @@ function lossText(
       return `${name} gets ${loss.by} at ${target}, in place of ${place}, whose data ${fate}.${before ? '' : ' To keep using that data, undo the change to the mount.'}${isOfImage ? copyAdvice(transition, spec, loss.by) : ''}`;
     }
     case 'pgdata':
-      return `${name} may start without its PostgreSQL data in ${loss.directory}, because its PGDATA changes. To keep using that data, set PGDATA to that path, or see ${postgresGuide} if its major version changes. ${stays}`;
+      return `${name} may start without its PostgreSQL data in ${loss.directory}, because its PGDATA changes. To keep using that data, set PGDATA to that path. ${stays}`;
     case 'unmounted': {
       const outer = writtenBy(spec).find((one) => isAtOrBelow(target, one.target));
       if (outer && outer.target !== target && (database ?? 'SQLite') === 'SQLite')

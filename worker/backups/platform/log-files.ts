@@ -55,7 +55,10 @@ async function list(directory: string): ReturnType<LogFiles['list']> {
 }
 
 async function dataDirectories(target: string, signal: AbortSignal): Promise<DataDirectory[]> {
-  const top = join(target, (await readdir(target))[0] ?? '');
+  return await dataDirectoriesIn(join(target, (await readdir(target))[0] ?? ''), signal);
+}
+
+async function dataDirectoriesIn(top: string, signal: AbortSignal): Promise<DataDirectory[]> {
   const found = [];
   for (const path of (await findInData(top, 'global/pg_control', signal)).map((one) =>
     dirname(dirname(one)),
@@ -89,5 +92,6 @@ export const hostLogFiles: LogFiles = {
     ),
   remove: (path) => explained(writing, remove(path)),
   give: (...args) => explained(writing, give(...args)),
+  dataDirectoriesIn: (...args) => explained(reading, dataDirectoriesIn(...args)),
   dataDirectories: (...args) => explained(reading, dataDirectories(...args)),
 };

@@ -26,6 +26,8 @@ export interface LogFiles {
   give(directory: string, owner: RemappedRoot): Promise<void>;
   /** The data directories of PostgreSQL in the only entry of `target`. It follows no link. */
   dataDirectories(target: string, signal: AbortSignal): Promise<readonly DataDirectory[]>;
+  /** The same in `top` itself. */
+  dataDirectoriesIn(top: string, signal: AbortSignal): Promise<readonly DataDirectory[]>;
 }
 
 /** A replay whose log is known to be complete. */

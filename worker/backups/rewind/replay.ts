@@ -15,9 +15,8 @@ import {
   type ReplayJob,
 } from '../../../proto/gen/backups.ts';
 import { newLogReplay, type LogReplay } from '../../../proto/gen/objects.ts';
-import type { ContainerSpec } from '../../../proto/gen/specs.ts';
 import type { LocalCopies } from '../../volumes/local-copies.ts';
-import type { OfflineContainers } from '../offline-containers.ts';
+import { withContainer, type OfflineContainers } from '../offline-containers.ts';
 import type { BackupPorts, Repository } from '../port.ts';
 import { describeSnapshot, validOnly } from '../snapshots.ts';
 import type { DataDirectory, Replay } from './port.ts';
@@ -219,14 +218,6 @@ async function recover(
       throw refused(`PostgreSQL could not replay its log. Nothing was changed: ${ending?.output}`);
   }
   throw refused("no image of the service has the snapshot's version of PostgreSQL");
-}
-
-function withContainer(service: OfflineService, fields: Partial<ContainerSpec>): OfflineService {
-  const { assignment } = service;
-  const { spec } = assignment ?? {};
-  if (!assignment || !spec?.container) return service;
-  const container = { ...spec.container, ...fields };
-  return { ...service, assignment: { ...assignment, spec: { ...spec, container } } };
 }
 
 /**

@@ -11,12 +11,15 @@ export const slotName = 'shoal_rewind';
 const ownLimit = 'shoal.slot_limit';
 const answerBytesMax = 65_536;
 
-/** Connects as the official image's own scripts do. A failure prints its code, because the output may be private. */
-const connect = `unset PGHOSTADDR PGSERVICE PGOPTIONS
+/** Shell text that connects to a task's server as the official image's own scripts do. */
+export const taskLogin = `unset PGHOSTADDR PGSERVICE PGOPTIONS
 export PGUSER="\${POSTGRES_USER:-$(cat "$POSTGRES_USER_FILE" 2>/dev/null || echo postgres)}"
 export PGPASSWORD="\${POSTGRES_PASSWORD:-$(cat "$POSTGRES_PASSWORD_FILE" 2>/dev/null)}"
 export PGPORT="$(sed -n 4p "$PGDATA/postmaster.pid" 2>/dev/null)" PGHOST="$(sed -n 5p "$PGDATA/postmaster.pid" 2>/dev/null)"
-export PGAPPNAME=shoal PGCONNECT_TIMEOUT=10 PGOPTIONS='-c statement_timeout=20s -c search_path=pg_catalog'
+export PGAPPNAME=shoal PGCONNECT_TIMEOUT=10 PGOPTIONS='-c statement_timeout=20s -c search_path=pg_catalog'`;
+
+/** A failure prints its code, because the output may be private. */
+const connect = `${taskLogin}
 sql() { psql -XAtqw -v ON_ERROR_STOP=1 -d postgres "$@" 2>/dev/null || { echo "failed $?"; exit 0; }; }
 `;
 

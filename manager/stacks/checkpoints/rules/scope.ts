@@ -26,6 +26,7 @@ import { mountsOf, writtenBy } from '../../data/rules/data-record.ts';
 import { otherOwnerOf, volumesOfStack } from '../../data/rules/stack-volumes.ts';
 import { partsOf, servicesOfStack, stackOf } from '../../rules/stack.ts';
 import type { StackRow } from '../../../store/tables/stacks.ts';
+import { isUpgrading } from '../../rules/data-hold.ts';
 
 const systemPath = /^\/(?:dev|proc|sys|run|var\/run|etc\/localtime|etc\/timezone)(?:\/|$)/;
 
@@ -137,7 +138,7 @@ export function copiedVolumes(
   if (release.checkpoint?.state === CheckpointState.checkpointTaking)
     return scopeOfRelease(view, stack.id, release).volumes;
   if (release.data?.phase === DataPhase.dataStaging) return release.data.volumes;
-  const stopped = release.returns.filter(({ phase }) => phase === ReturnPhase.returnCopying);
+  const stopped = release.returns.filter((way) => way.phase === ReturnPhase.returnCopying || isUpgrading(way));
   if (stopped.length > 0) return stopped.flatMap(({ volumes }) => volumes);
   return [...(stack.memory.copy?.unfilled.keys() ?? [])].flatMap((name) => {
     const operation = activeOperation(volumeRow(view, name));

@@ -1,5 +1,5 @@
 // Finds the specs that give a database's existing data another image.
-import { stepBetween } from '../../../../common/pure/volumes/database-versions.ts';
+import { isPostgresMajor, stepBetween } from '../../../../common/pure/volumes/database-versions.ts';
 import {
   databaseAtPath,
   pgdataIn,
@@ -91,7 +91,7 @@ export function stepOf(
 }
 
 /** The directory in the container at which PostgreSQL looks for its files. */
-function directoryOf(images: KnownImages, image: string, own: string): string {
+export function directoryOf(images: KnownImages, image: string, own: string): string {
   return own || images.get(image)?.pgdata || usualDirectory(image, []);
 }
 
@@ -100,6 +100,16 @@ export function leavesDirectory(images: KnownImages, data: DatabaseData): boolea
   const { spec, pgdata, mount, database } = data;
   const next = directoryOf(images, imageOf(spec), pgdata);
   return database === 'PostgreSQL' && next !== directoryOf(images, mount.image, mount.pgdata);
+}
+
+/** True if the service sets another `PGDATA`, and no upgrade brings the data there. */
+export function startsAfresh(
+  images: KnownImages,
+  data: DatabaseData,
+  step: ReturnType<typeof stepBetween>,
+): boolean {
+  const isUpgrade = typeof step === 'object' && step.kind === 'upgrade' && isPostgresMajor(step);
+  return !isUpgrade && leavesDirectory(images, data) && data.mount.pgdata !== data.pgdata;
 }
 
 /** The version of the files in the new spec's `PGDATA`, such as `PostgreSQL 16`; empty if the copy shows none there. */

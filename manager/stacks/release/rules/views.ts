@@ -47,6 +47,7 @@ import { unsavedDataWarning } from '../../../backups/rules/unsaved-data.ts';
 import { failureAdvice } from '../../checkpoints/rules/advice.ts';
 import { awaitedNodeText } from '../../checkpoints/rules/scope.ts';
 import { unexitedJobs } from './waiting.ts';
+import { upgradeReports } from '../../postgres-upgrade/rules/progress.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -170,7 +171,8 @@ export function releaseStatus(
   const { view, nowMs } = sources;
   const copied = release.checkpoint?.id ? release.checkpoint.volumes : [];
   const Unsaved = copied.flatMap((one) => unsavedDataWarning(view, one) ?? []);
-  const summary = { ...releaseSummary(view, stack, release), ...(Unsaved[0] && { Unsaved }) };
+  const Upgrades = upgradeReports(view, release);
+  const summary = { ...releaseSummary(view, stack, release), ...(Unsaved[0] && { Unsaved }), ...(Upgrades[0] && { Upgrades }) };
   if (release.state === ReleaseState.releaseRollingBack) {
     const [task] = unexitedJobs(view, release);
     const Awaits = task && `job ${task.revision.spec.name} to exit`;

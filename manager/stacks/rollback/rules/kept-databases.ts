@@ -26,6 +26,7 @@ import {
   type KnownImages,
 } from '../../data/rules/database-changes.ts';
 import { serverOfImage } from '../../../../common/pure/volumes/databases.ts';
+import { upgradeIn } from '../../postgres-upgrade/rules/progress.ts';
 
 /** A service that a rollback leaves as it is. */
 export interface KeptService {
@@ -49,21 +50,26 @@ export function databasesToKeep(
     const { name, service: spec } = part.spec;
     const row = serviceOfPart(view, part);
     if (!spec || !row || part.step?.state !== StepState.stepWritten) return [];
-    // The record stays as it was at the release's start.
-    const data = databaseData(view, stack.memory.data?.mounts ?? [], spec);
-    if (!data || !changesImage(view, data) || leavesDirectory(images, data)) return [];
-    if (release.data?.volumes.some((one) => one.name === data.mount.volume)) return [];
     const way = release.returns.find(({ serviceId }) => serviceId === row.id);
     if (way && !hasMetClients(view, release, way)) return [];
     const tasks = view
       .tasksOfService(row.id)
       .filter((task) => imageOf(task.revision.spec) === imageOf(spec));
-    if (!tasks.some((task) => mayHaveStarted(view, task))) return [];
     const { state } = conditionOf(view, row, { sinceRevision: part.statusVersion, nowMs });
     const hasExited = tasks.some((task) => hasCrashed(task) || isRestarting(task));
     const outcome = hasExited && state !== 'ready' ? 'failed' : state;
-    const isBlameless = ![name, ''].includes(release.failure?.service ?? '');
-    const why = whyKept(view, images, data, { state: outcome, isBlameless });
+    const byVersions = (): string | undefined => {
+      // The record stays as it was at the release's start.
+      const data = databaseData(view, stack.memory.data?.mounts ?? [], spec);
+      if (!data || !changesImage(view, data) || leavesDirectory(images, data)) return undefined;
+      if (release.data?.volumes.some((one) => one.name === data.mount.volume)) return undefined;
+      if (!tasks.some((task) => mayHaveStarted(view, task))) return undefined;
+      const isBlameless = ![name, ''].includes(release.failure?.service ?? '');
+      return whyKept(view, images, data, { state: outcome, isBlameless });
+    };
+    const upgrade = upgradeIn(release, row.id);
+    if (upgrade?.isSwapped === false) return [];
+    const why = upgrade ? `${upgrade.to}, to which its data has been upgraded` : byVersions();
     if (why === undefined) return [];
     const former = predecessorsOf(parts, part);
     const text = [

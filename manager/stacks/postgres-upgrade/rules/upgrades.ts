@@ -1,0 +1,129 @@
+// Decides which steps of a PostgreSQL a release carries out on its files: a later major version, or another sort order.
+import { nextReplacedId } from '../../../../common/pure/backups/replaced-content.ts';
+import {
+  isPostgresUpgrade,
+  type VersionStep,
+} from '../../../../common/pure/volumes/database-versions.ts';
+import { databaseAtPath, pgdataIn } from '../../../../common/pure/volumes/databases.ts';
+import {
+  newDatabaseUpgrade,
+  type DatabaseUpgrade,
+  type DataMount,
+  type Release,
+} from '../../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../../proto/gen/specs.ts';
+import { imageOf } from '../../../images/rules/image-fetch.ts';
+import { hasFeature, nodeHasFeature } from '../../../store/levels.ts';
+import type { PartRow, StackRow } from '../../../store/tables/stacks.ts';
+import type { StoreView } from '../../../store/view.ts';
+import { homeNode } from '../../../volumes/rules/copies.ts';
+import { isAtOrBelow } from '../../../volumes/rules/databases/seen-databases.ts';
+import { volumeRow } from '../../../volumes/rules/users.ts';
+import { dataOfSpec, dataRecord, knownImages } from '../../data/rules/data-record.ts';
+import {
+  databaseData,
+  directoryOf,
+  leavesDirectory,
+  stepOf,
+  type DatabaseData,
+  type KnownImages,
+} from '../../data/rules/database-changes.ts';
+import { copyOf } from '../../rules/stack-copy.ts';
+import { predecessorsOf, partsOf, stackOf } from '../../rules/stack.ts';
+
+/** Undefined if the step needs no work from Shoal. A text says why Shoal cannot do that work. */
+export function upgradeOf(
+  view: StoreView,
+  images: KnownImages,
+  data: DatabaseData,
+  step: VersionStep,
+): DatabaseUpgrade | string | undefined {
+  const { spec, mount } = data;
+  const isLeft = step.kind === 'collation' && leavesDirectory(images, data);
+  const convertsItself = step.kind === 'upgrade' && /upgrade[^/]*$/.test(imageOf(spec));
+  const next = dataOfSpec(view, spec).find(({ place }) => place === mount.place);
+  if (!isPostgresUpgrade(step) || isLeft || convertsItself || next === undefined) return undefined;
+  const row = volumeRow(view, mount.volume);
+  if (row === undefined || mount.place.includes('/'))
+    return `${mount.place} is not a whole local volume`;
+  const level = homeNode(view, row)?.status.description?.levelMax ?? 0;
+  if (!hasFeature(view, 'postgresUpgrades') || !nodeHasFeature(level, 'postgresUpgrades'))
+    return 'the cluster needs a newer Shoal for that';
+  return newDatabaseUpgrade({
+    volume: next.volume,
+    from: step.from.text,
+    to: step.to.text,
+    formerService: mount.service,
+    formerImage: mount.pinnedImage || mount.image,
+    formerTarget: mount.target,
+    target: next.target,
+    directory: directoryOf(images, imageOf(spec), data.pgdata),
+  });
+}
+
+/** From version 18 on, the official image has its data one level above its earlier mount point. */
+export function whyMisplaced({ volume, to, target, directory }: DatabaseUpgrade): string | undefined {
+  if (isAtOrBelow(directory, target)) return undefined;
+  const point = directory.replace(/\/\d+\/docker$/, '');
+  return `${to} keeps its data in ${directory}: mount the volume ${volume} at ${point} instead of ${target}.`;
+}
+
+/**
+ * The data that a service of `--data-from` gets from its namesake. Its `volume` is that of the source.
+ * @param origins the source of each of the copy's volumes
+ */
+export function copiedData(
+  view: StoreView,
+  source: string,
+  origins: ReadonlyMap<string, string>,
+  spec: ServiceSpec,
+): DatabaseData | undefined {
+  const namesake = source + spec.name.slice(stackOf(spec).length);
+  const isDatabase = ({ service, target, pgdata, server }: DataMount): boolean =>
+    service === namesake && (server || databaseAtPath(target, [`PGDATA=${pgdata}`])) === 'PostgreSQL';
+  const mount = dataRecord(view, source).find(isDatabase);
+  const [place] = origins.entries().find(([, from]) => from === mount?.volume) ?? [];
+  if (mount === undefined || place === undefined) return undefined;
+  const pgdata = pgdataIn(spec.task?.container?.env);
+  return { database: 'PostgreSQL', spec, pgdata, mount: { ...mount, place } };
+}
+
+/** The upgrade that a part's step begins. */
+export function upgradeOfPart(
+  view: StoreView,
+  stack: StackRow,
+  release: Release,
+  part: PartRow,
+): DatabaseUpgrade | undefined {
+  const { service: spec, serviceId, name } = part.spec;
+  const source = copyOf(view, stack.id)?.sources[0];
+  const isAccepted = stack.releases.answers.includes(`major/${name}`) && !release.isScheduled;
+  if (!spec || release.data || (!isAccepted && source === undefined)) return undefined;
+  const leaving = predecessorsOf(partsOf(view, release), part).flatMap(
+    ({ before }) => before?.name ?? [],
+  );
+  const copied = source && copiedData(view, source, filledBy(view, release, spec), spec);
+  const own = isAccepted && databaseData(view, stack.memory.data?.mounts ?? [], spec, leaving);
+  const data = copied || own;
+  if (!data) return undefined;
+  const images = new Map([...knownImages(view, source ?? ''), ...knownImages(view, stack.id)]);
+  const step = stepOf(images, data);
+  const upgrade = typeof step === 'object' ? upgradeOf(view, images, data, step) : undefined;
+  if (typeof upgrade !== 'object' || whyMisplaced(upgrade)) return undefined;
+  return { ...upgrade, serviceId, keepAs: nextReplacedId([], release.startedAtMs) };
+}
+
+/** The volumes of a service that `fillCopy` has filled in this release, with their sources. */
+function filledBy(view: StoreView, { id }: Release, spec: ServiceSpec): ReadonlyMap<string, string> {
+  const filled = dataOfSpec(view, spec).flatMap(({ volume }) => {
+    const { operation } = volumeRow(view, volume) ?? {};
+    const source = operation?.id.startsWith(id) ? operation.source : undefined;
+    return source ? [[volume, source.name] as const] : [];
+  });
+  return new Map(filled);
+}
+
+/** The questions about hidden data that do not apply to a mount whose content changes with its service. */
+export function settledQuestions(service: string, { target, place }: DataMount): readonly string[] {
+  return [`mount/${service}/${target}`, `leave/${service}/${place}`];
+}
