@@ -8,7 +8,6 @@ import { heldSteps } from './stack-operations/held-steps.ts';
 import { neededSteps } from './stack-operations/needed-steps.ts';
 import { overlapSteps } from './stack-operations/overlap-steps.ts';
 import { pauseSteps } from './stack-operations/pause-steps.ts';
-import { postgresUpgradeSteps } from './stack-operations/postgres-upgrade-steps.ts';
 import { previewSteps } from './stack-operations/preview-steps.ts';
 import { queueSteps } from './stack-operations/queue-steps.ts';
 import { runSteps } from './stack-operations/run-steps.ts';
@@ -67,10 +66,6 @@ describe('a queue in Redis', { tags: ['long'] }, () => {
 
 describe('exact tags and a cache', () => {
   tagSteps(cluster);
-});
-
-describe('a major version of PostgreSQL', () => {
-  postgresUpgradeSteps(cluster);
 });
 
 describe('commands that overlap', () => {

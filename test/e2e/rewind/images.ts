@@ -65,7 +65,7 @@ fi
 exec "$@"
 `;
 
-async function load(socketPath: string, reference: string, server: Server): Promise<void> {
+export async function loadServer(socketPath: string, reference: string, server: Server, changes: readonly string[] = []): Promise<void> {
   const { home, volume, data, tools, trees, setup = '' } = server;
   await loadDebianImage(socketPath, reference, {
     programs: [
@@ -87,6 +87,7 @@ async function load(socketPath: string, reference: string, server: Server): Prom
       `VOLUME ${volume}`,
       'ENTRYPOINT ["docker-entrypoint.sh"]',
       'CMD ["postgres"]',
+      ...changes,
     ],
   });
 }
@@ -94,6 +95,6 @@ async function load(socketPath: string, reference: string, server: Server): Prom
 export const images = Object.fromEntries(
   servers.map((server) => [
     `postgres:${server.version}`,
-    (socketPath: string, reference: string) => load(socketPath, reference, server),
+    (socketPath: string, reference: string) => loadServer(socketPath, reference, server),
   ]),
 );

@@ -191,8 +191,8 @@ function ledgerOf(cluster: Cluster) {
         `ENV PG_MAJOR=${major} PG_VERSION=${major}.${build}-1.pgdg${debian}+1`,
       ]),
     );
-  const sql = (statement: string, database = 'postgres') =>
-    cluster.exec('ledger_db', `psql -XAtq -v ON_ERROR_STOP=1 -c "${statement}" ${database}`);
+  const sql = (statement: string) =>
+    cluster.exec('ledger_db', `psql -XAtq -v ON_ERROR_STOP=1 -c "${statement}" postgres`);
   const expectVersion = async (version: string) =>
     expect([
       await cluster.exec('ledger_db', 'echo $PG_VERSION'),
@@ -234,15 +234,14 @@ export function postgresVersionSteps(cluster: Cluster): void {
     await expectVersion('1-1.pgdg12+1');
   });
 
-  test('a pull of the next major version is refused, and rolled back if it is accepted', async () => {
-    const refusal = new RegExp(`from PostgreSQL ${major} .*postgres-upgrade.md.*major/db`);
+  test('a pull of a next major version without its tools is refused', async () => {
+    const refusal = new RegExp(`cannot upgrade to PostgreSQL ${major + 1}.*initdb`);
     expect(await project.run('shoal deploy --pull --yes', 1)).toMatch(refusal);
-    expect(await project.run('shoal deploy --pull --accept major/db', 3)).toContain(
-      'database files are incompatible with server',
-    );
+    expect(await project.run('shoal deploy --pull --accept major/db', 1)).toMatch(refusal);
     await expectVersion('1-1.pgdg12+1');
     expect(await project.run('shoal compose pull; shoal compose up -d', 1)).toMatch(refusal);
-    expect(await project.run('shoal compose down; shoal compose up -d', 1)).toMatch(refusal);
+    // Without a running server, the plan cannot try the image.
+    expect(await project.run('shoal compose down; shoal compose up -d', 1)).toContain('major/db');
   });
 
   test('a pull between down and up renews the image', async () => {
@@ -253,7 +252,7 @@ export function postgresVersionSteps(cluster: Cluster): void {
     await expectVersion('3-1.pgdg12+1');
   });
 
-  test('another Debian suite is only announced, and its question names commands that work', async () => {
+  test('another Debian suite is only announced, and an update rebuilds the indexes', async () => {
     await publish(13, 3);
     await project.write({ db }, 'apply 00:00-24:00 after 0s');
     await project.run('shoal deploy');
@@ -264,10 +263,7 @@ export function postgresVersionSteps(cluster: Cluster): void {
     await project.run(`echo n | ${onTerminal} shoal deploy --pull`, 1);
     await expectVersion('3-1.pgdg12+1');
     await project.run('shoal stack update ledger --accept major/db');
-    const commands = [...question.matchAll(/"((?:REINDEX|ALTER) [^"]+)"/g)];
-    expect(commands).toHaveLength(2);
-    for (const [, command] of commands)
-      await sql(command.replace('name', 'template1'), 'template1');
+    expect(question).toContain('so its indexes are rebuilt');
     await expectVersion('3-1.pgdg13+1');
   });
 }

@@ -94,6 +94,7 @@ export class Programs {
       };
       node.containerProbe = this.#probeOf(node);
       node.engine.observe(({ kind, container }) => {
+        if (container.body.Labels?.['shoal.offline']) return;
         if (kind === 'started') this.#start(node, container);
         else this.#end(container);
       });

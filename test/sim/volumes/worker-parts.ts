@@ -18,6 +18,7 @@ import {
 import { SimCopier } from './copier.ts';
 import { enginePauses } from './pauses.ts';
 import type { SimClock } from '../runner/sim-clock.ts';
+import { simPostgres } from './postgres.ts';
 
 /** The longest time that restic takes for a tree, in virtual milliseconds. */
 const resticMsMax = 1000;
@@ -52,6 +53,7 @@ export function volumeParts(
     timeMs: clock.wallMs(),
     hostname: node.name,
   });
+  const { fillEmpty, output, ...postgres } = simPostgres(node.volumes, files, clock);
   const restic = { storage, copies: node.volumes, files, stamp, work };
   return {
     callHandlers: [],
@@ -71,13 +73,14 @@ export function volumeParts(
     backupPorts: {
       repository: ({ location }) => held(simRepository(restic, location), life, delay),
       checker: ({ location }) => held(simChecker(storage, location), life, delay),
+      ...postgres,
       clearScratch: async () => undefined,
       storageHostOf: async () => '',
       containers: options.faults.includes('unpauseHangs')
         ? enginePauses(node, life, parts.clock)
-        : simContainers(node.engine, life),
+        : { ...simContainers(node.engine, life), output },
       shadows: simShadows(restic, delay),
-      files: held(files, life, delay),
+      files: held(Object.assign(files, { fillEmpty }), life, delay),
     },
   };
 }
