@@ -264,7 +264,11 @@ export class StackControl implements StackApi {
       (id) => id.startsWith('open/') && !Answers.includes(id),
     );
     const planned = asked.length === 0 ? first : await planWith([...Answers, ...asked]);
-    const versioned = await withVersionQuestions({ ...nodes, jobs: jobPartsOf(this.#parts) }, planned, { returning: data?.volumes });
+    const versioned = await withVersionQuestions(
+      { ...nodes, jobs: jobPartsOf(this.#parts) },
+      planned,
+      { returning: data?.volumes },
+    );
     const undoing = to || data ? [] : undoingQuestions(row, target);
     const Questions = [...versioned.plan.Questions, ...undoing];
     const checked = { ...versioned, plan: { ...versioned.plan, Questions } };

@@ -13,7 +13,9 @@ const deploy = 'shoal deploy --accept major/db';
 let oldFile: string;
 
 /** Only a temporary server turns `fsync` off, so this index can slow its work down or make it fail. */
-const trap = (statement: string) => `create or replace function trap(int) returns int immutable language plpgsql as
+const trap = (
+  statement: string,
+) => `create or replace function trap(int) returns int immutable language plpgsql as
   'begin if current_setting(''fsync'') = ''off'' then ${statement}; end if; return $1; end'`;
 
 async function toNewVersion(more = ''): Promise<void> {
@@ -75,11 +77,15 @@ describe('a new version of PostgreSQL', { timeout: 600_000 }, () => {
     const actions = {
       'the shop runs on 18': async () => {
         await expectEverythingOn(18);
-        expect(await shop.sql("select count(*) > 0 from pg_stats where tablename = 'orders'")).toBe('t');
+        expect(await shop.sql("select count(*) > 0 from pg_stats where tablename = 'orders'")).toBe(
+          't',
+        );
         await expect.poll(snapshots, { ...patience, interval: 3000 }).toBeGreaterThan(before);
         const newFile = await shop.read();
         await shop.write(oldFile);
-        expect(await shop.run(deploy, 1)).toMatch(/cannot read the files of .*rollback shop --data/);
+        expect(await shop.run(deploy, 1)).toMatch(
+          /cannot read the files of .*rollback shop --data/,
+        );
         await shop.write(newFile);
       },
       'the shop runs on 15': () => expectEverythingOn(oldMajor),

@@ -127,7 +127,10 @@ export class OfflineContainers {
   }
 }
 
-export function withContainer(service: OfflineService, fields: Partial<ContainerSpec>): OfflineService {
+export function withContainer(
+  service: OfflineService,
+  fields: Partial<ContainerSpec>,
+): OfflineService {
   const { assignment } = service;
   const { spec } = assignment ?? {};
   if (!assignment || !spec?.container) return service;

@@ -238,17 +238,13 @@ export class VolumeRestore {
     const ownBytes = await repository.restoredBytes(snapshot, signal);
     const sizeBytes = ownBytes + (log?.sizeBytes ?? 0);
     let replay: LogReplay | undefined;
-    await this.stageWith(
-      job,
-      { ...snapshot, sizeBytes }, signal,
-      async (target, hold) => {
-        const wrote = this.#parts.copies.count(job.name, ownBytes);
-        await repository.restore(snapshot.id, target, hold.signal, { wrote });
-        if (log === undefined) return;
-        hold.report({ text: 'replaying the log', doneBytes: 0, totalBytes: 0 });
-        replay = await log.run(target, hold.signal);
-      },
-    );
+    await this.stageWith(job, { ...snapshot, sizeBytes }, signal, async (target, hold) => {
+      const wrote = this.#parts.copies.count(job.name, ownBytes);
+      await repository.restore(snapshot.id, target, hold.signal, { wrote });
+      if (log === undefined) return;
+      hold.report({ text: 'replaying the log', doneBytes: 0, totalBytes: 0 });
+      replay = await log.run(target, hold.signal);
+    });
     return newBackupResult({ snapshots: [snapshot], replay });
   }
 
@@ -305,9 +301,7 @@ export class VolumeRestore {
       requireFreeId(existing, job);
       if (existing !== undefined) await files.discard(existing);
       using _ =
-        existing?.pairId === undefined
-          ? await copies.claim(what, sizeBytes, signal)
-          : undefined;
+        existing?.pairId === undefined ? await copies.claim(what, sizeBytes, signal) : undefined;
       const volume = existing ?? (await this.#create(job, signal));
       // A swap marks a stale copy as incoming, so the mark says nothing after an earlier attempt.
       const replacesPartial =

@@ -2,7 +2,12 @@ import { shortId } from '../../../common/pure/ids.ts';
 import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { healthNoteOf, withHealthNote } from '../../../common/pure/docker/health-note.ts';
 import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
-import type { ReleaseStateName, ReleaseStatus, StackPlan , UpgradeReport } from '../../../proto/http/stacks.ts';
+import type {
+  ReleaseStateName,
+  ReleaseStatus,
+  StackPlan,
+  UpgradeReport,
+} from '../../../proto/http/stacks.ts';
 import { printable, printableLog } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';

@@ -97,10 +97,7 @@ export async function whyOneWay(nodes: NodeAccess, move: Move): Promise<string |
     : (whyForbidden(step) ?? stepText(name, step));
 }
 
-async function stepsOf(
-  nodes: NodeAccess,
-  move: Move,
-): Promise<readonly ServiceStep[]> {
+async function stepsOf(nodes: NodeAccess, move: Move): Promise<readonly ServiceStep[]> {
   const ask = async (member: TagMember): Promise<readonly ServiceStep[]> => {
     const { name, row } = member;
     const [task] = sampleTasks(nodes.view, row);
@@ -108,9 +105,7 @@ async function stepsOf(
     const database = old || databaseOf(nodes.view, row);
     if (!database) return [];
     const next =
-      old && task
-        ? await unlessFailed(nextBuild(nodes, task, move), nodes.signal)
-        : undefined;
+      old && task ? await unlessFailed(nextBuild(nodes, task, move), nodes.signal) : undefined;
     const step = stepBetween(old, next?.database ?? '');
     if (step === 'none' || (step === 'unknown' && tagFixesMajor(move.group.tag))) return [];
     return [{ name, database, step }];

@@ -14,7 +14,13 @@ import { hasRestoreGaps, lostImage } from '../../images/rules/lost-image.ts';
 import { whyNotRehearsed } from './rehearsal-mounts.ts';
 import { isSameContainer, isSameVersion } from '../tasks/same-container.ts';
 import { isServing, servesTraffic } from '../tasks/serving.ts';
-import { isHeldByData, isHeldByReturn, isUpgrading, returnOf, servicesWithNewHold } from '../../stacks/rules/data-hold.ts';
+import {
+  isHeldByData,
+  isHeldByReturn,
+  isUpgrading,
+  returnOf,
+  servicesWithNewHold,
+} from '../../stacks/rules/data-hold.ts';
 
 /** Why a service may not start new tasks yet. */
 export interface Hold {

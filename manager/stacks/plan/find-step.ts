@@ -63,7 +63,9 @@ export async function findStep(
     return { images, unpulled };
   }
   if (typeof step === 'string') return { images };
-  return isOfVersion(files, next) && step.kind !== 'collation' ? { images } : { images, step, copy };
+  return isOfVersion(files, next) && step.kind !== 'collation'
+    ? { images }
+    : { images, step, copy };
 }
 
 /** Has the node pull the new image, and adds what it finds in both images to `images`. */

@@ -131,7 +131,11 @@ export class Planner {
       goalOf,
     );
     if (planned.plan.Denied === true) return planned;
-    const asked = await withVersionQuestions({ ...nodes, jobs: jobPartsOf(this.#parts) }, planned, project);
+    const asked = await withVersionQuestions(
+      { ...nodes, jobs: jobPartsOf(this.#parts) },
+      planned,
+      project,
+    );
     const whole = project.oneOff ? asked : planCheckpoint(view, asked, project);
     const names = planNames(view, stack, project);
     const sealed = { ...whole, names, plan: { ...whole.plan, Lookups: lookups.sealed } };

@@ -133,7 +133,12 @@ async function notesOf(nodes: JobNodes, planned: Planned, change: Change): Promi
   if (!step) return spec.oneOff && unpulled ? [{ name, text: '', refusal: unpulled }] : [];
   const upgrade = spec.oneOff ? undefined : upgradeOf(view, images, change, step);
   if (typeof upgrade === 'object') {
-    const { text, refusal } = await planUpgrade(nodes.jobs, name, { upgrade, data: change }, signal);
+    const { text, refusal } = await planUpgrade(
+      nodes.jobs,
+      name,
+      { upgrade, data: change },
+      signal,
+    );
     const settles = settledQuestions(name, mount);
     return [{ name, text: text + pinAdvice(change), refusal, settles, isRehearsal: !!source }];
   }

@@ -59,7 +59,10 @@ export async function planUpgrade(
     freeBytes < neededBytes &&
     `it needs ${room} of free disk space, and its node has ${humanBytes(freeBytes)}`;
   const cause = lack || obstacle;
-  return { text: sentences.join(' '), refusal: cause ? `cannot upgrade to ${to}: ${cause}` : undefined };
+  return {
+    text: sentences.join(' '),
+    refusal: cause ? `cannot upgrade to ${to}: ${cause}` : undefined,
+  };
 }
 
 async function askNode(

@@ -31,7 +31,12 @@ import { unchangedBecause } from '../../../common/pure/stacks/unchanged-cause.ts
 import { imageOf } from '../../images/rules/image-fetch.ts';
 import type { Stage } from './stages.ts';
 import { upgradeIn } from '../postgres-upgrade/rules/progress.ts';
-import { settledQuestions, upgradeOf, upgradeOfPart, whyMisplaced } from '../postgres-upgrade/rules/upgrades.ts';
+import {
+  settledQuestions,
+  upgradeOf,
+  upgradeOfPart,
+  whyMisplaced,
+} from '../postgres-upgrade/rules/upgrades.ts';
 
 /** Bounds what a rollback of many services adds to its verdict. */
 const verdictLengthMax = 4000;
@@ -156,14 +161,20 @@ function blocks(finding: DataFinding, answers: readonly string[]): boolean {
  * Lets a step of a rollback add the data that it hides to the verdict.
  * @throws ShoalError `invalidSpec` if the step would start a second writer
  */
-export function checkedStepBack({ view, stack, release }: Scope, part: PartRow, step: Draft): Draft {
+export function checkedStepBack(
+  { view, stack, release }: Scope,
+  part: PartRow,
+  step: Draft,
+): Draft {
   const findings = checkTransition(backwardTransition(view, stack.id, release)).filter(
     ({ service }) => service === part.spec.name,
   );
   const refusal = findings.find(({ effect }) => effect === 'refuse');
   if (refusal && part.before) throw new ShoalError('invalidSpec', refusal.text);
   const isUpgrade = upgradeIn(release, part.spec.serviceId) !== undefined;
-  const hidden = findings.filter(({ hidesData }) => hidesData && !isUpgrade).map(({ text }) => text);
+  const hidden = findings
+    .filter(({ hidesData }) => hidesData && !isUpgrade)
+    .map(({ text }) => text);
   const { failure } = release;
   if (hidden.length === 0 || !failure || failure.cause.length > verdictLengthMax) return step;
   // The cause may quote a task's output, which must come last.

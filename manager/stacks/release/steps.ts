@@ -72,11 +72,7 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
   });
   const ops = release.rollbackTo === 0 ? change.ops : withoutRun(change.ops, spec, present);
   const reason = reasonWith(`service ${request.kind}`, reasonAs('byRelease', release.number));
-  const all = [
-    ...ops,
-    ...endHold(scope.stack, serviceId),
-    ...returnOps(scope, part),
-  ];
+  const all = [...ops, ...endHold(scope.stack, serviceId), ...returnOps(scope, part)];
   const draft = withTried(view, scope.stack, [part], { ...change, reason, ops: all });
   return stepOf(scope, part, draft, StepState.stepWritten);
 }

@@ -56,7 +56,8 @@ function stepBack(scope: Scope, way: DatabaseReturn): Draft | undefined {
   const { view, release, nowMs } = scope;
   const { phase, copyId, volumes } = way;
   if (phase === ReturnPhase.returnSwapping) return undefined;
-  if (phase === ReturnPhase.returnCopying || isUpgrading(way)) return replacing(scope, way, ReturnPhase.returnDone);
+  if (phase === ReturnPhase.returnCopying || isUpgrading(way))
+    return replacing(scope, way, ReturnPhase.returnDone);
   if (phase === ReturnPhase.returnReady) {
     // The release may have added such a client after the database.
     const spec = view.service(asId(way.serviceId))?.current.spec;
@@ -106,7 +107,9 @@ function restoring(scope: Scope, way: DatabaseReturn): Draft {
       kind: VolumeOperationKind.operationRestore,
       startedAtMs: nowMs,
       toNodeId: row.home.nodeId,
-      ...(replacedId ? { replacedId } : { source: newCheckpointCopy({ id: way.copyId, name: row.id }) }),
+      ...(replacedId
+        ? { replacedId }
+        : { source: newCheckpointCopy({ id: way.copyId, name: row.id }) }),
       missedRuns: row.home.missedRuns,
     }),
   );

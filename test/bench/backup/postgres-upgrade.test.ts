@@ -44,7 +44,9 @@ test('the upgrade of a large database', { timeout: 1_200_000 }, async () => {
   const hasOrder = () => shop.sql('select max(at) > pg_postmaster_start_time() from orders');
   await expect.poll(hasOrder, { timeout: 30_000 }).toBe('t');
   const gaps = 'select at - lag(at) over (order by id) as gap from orders';
-  const downMs = Number(await shop.sql(`select (extract(epoch from max(gap)) * 1000)::int from (${gaps})`));
+  const downMs = Number(
+    await shop.sql(`select (extract(epoch from max(gap)) * 1000)::int from (${gaps})`),
+  );
   const figures = { megabytes, ownMs, downMs, ratio: downMs / ownMs, load: loadavg()[0] };
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 });

@@ -65,7 +65,12 @@ fi
 exec "$@"
 `;
 
-export async function loadServer(socketPath: string, reference: string, server: Server, changes: readonly string[] = []): Promise<void> {
+export async function loadServer(
+  socketPath: string,
+  reference: string,
+  server: Server,
+  changes: readonly string[] = [],
+): Promise<void> {
   const { home, volume, data, tools, trees, setup = '' } = server;
   await loadDebianImage(socketPath, reference, {
     programs: [

@@ -36,9 +36,16 @@ export async function loadPostgresImage(
   const home = `/usr/lib/postgresql/${version}`;
   await loadDebianImage(socketPath, reference, {
     programs: [
-      ...['postgres', 'initdb', 'pg_ctl', 'pg_dump', 'pg_dumpall', 'pg_isready', 'pgbench', 'psql'].map(
-        (name) => `${home}/bin/${name}`,
-      ),
+      ...[
+        'postgres',
+        'initdb',
+        'pg_ctl',
+        'pg_dump',
+        'pg_dumpall',
+        'pg_isready',
+        'pgbench',
+        'psql',
+      ].map((name) => `${home}/bin/${name}`),
       ...['plpgsql', 'dict_snowball'].map((name) => `${home}/lib/${name}.so`),
       ...programs,
     ],

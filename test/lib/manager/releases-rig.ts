@@ -50,6 +50,8 @@ import { checkpointDraft, takingRelease } from '../../../manager/stacks/checkpoi
 import { checkpointScope } from '../../../manager/stacks/checkpoints/rules/scope.ts';
 import { putOperation, volumesOfOperation } from '../../../manager/volumes/rules/changes.ts';
 import { activeRelease, lastGood } from '../../../manager/stacks/rules/stack.ts';
+import { withUpgrade } from '../../../manager/stacks/postgres-upgrade/rules/progress.ts';
+import { isUpgrading } from '../../../manager/stacks/rules/data-hold.ts';
 
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
 
@@ -344,7 +346,13 @@ export class ReleasesRig extends DeciderRig {
     if (obstacle === undefined) throw new ShoalError('notImplemented', 'unknown job');
     const result = { obstacle, ...this.jobResult?.(decodeBackupJob(request)) };
     const answers = [encodeBackupResult(newBackupResult(result))];
-    return { read: async () => answers.shift(), [Symbol.dispose]: () => undefined };
+    const ignore = () => undefined;
+    return {
+      read: async () => answers.shift(),
+      write: ignore,
+      end: ignore,
+      [Symbol.dispose]: ignore,
+    };
   }
 
   /** Stores the outcome of each checkpoint that is due, as the leader's job would. */
@@ -364,14 +372,17 @@ export class ReleasesRig extends DeciderRig {
     }
   }
 
-  /** Ends the copy and the restore around a database's one-way step, as the leader's jobs would. */
+  /** Ends the copy or the upgrade, and the restore around a database's one-way step, as the leader's jobs would. */
   #playReturns(stack) {
     const release = activeRelease(stack);
-    const way = release?.returns.find(({ phase }) => phase === ReturnPhase.returnCopying);
+    const way = release?.returns.find(
+      (one) => one.phase === ReturnPhase.returnCopying || isUpgrading(one),
+    );
     if (way && !release.failure) {
       const ready = { ...way, copyId: release.id, phase: ReturnPhase.returnReady };
       const returns = release.returns.map((one) => (one === way ? ready : one));
-      this.fixture.change(checkpointDraft(stack, { ...release, returns }, {}));
+      const swapped = withUpgrade({ ...release, returns }, way.serviceId, { isSwapped: true });
+      this.fixture.change(checkpointDraft(stack, swapped, {}));
     }
     for (const row of release?.returns[0] ? volumesOfOperation(this.view, release.id) : []) {
       const done = { ...row.operation, state: VolumeOperationState.operationDone };

@@ -5,7 +5,8 @@ import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 export const oldPath = '/shoal-old';
 
 /** The entries of a data directory that belong to one version of the server. */
-const serverEntries = `base global PG_VERSION postmaster.* current_logfiles backup_label* backup_manifest tablespace_map*
+const serverEntries =
+  `base global PG_VERSION postmaster.* current_logfiles backup_label* backup_manifest tablespace_map*
 pg_commit_ts pg_dynshmem pg_logical pg_multixact pg_notify pg_replslot pg_serial pg_snapshots pg_stat pg_stat_tmp
 pg_subtrans pg_tblspc pg_twophase pg_wal pg_xact`.split(/\s/);
 

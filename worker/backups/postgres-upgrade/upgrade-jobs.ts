@@ -53,14 +53,20 @@ export class UpgradeJobs {
   }
 
   /** Changes nothing. What only a running server can tell is left to `stage`. */
-  async check({ name }: RestoreVolumeJob, upgrade: PostgresUpgrade, signal: AbortSignal): Promise<UpgradeFacts> {
+  async check(
+    { name }: RestoreVolumeJob,
+    upgrade: PostgresUpgrade,
+    signal: AbortSignal,
+  ): Promise<UpgradeFacts> {
     const { copies, containers } = this.#parts;
     const source = await this.#source(name, upgrade, signal);
     if (typeof source !== 'object') return newUpgradeFacts({ obstacle: source ?? '' });
     const { neededBytes } = source;
     const { freeBytes } = await copies.storageFor(neededBytes, signal);
     let facts = newUpgradeFacts({ neededBytes, freeBytes });
-    const task = (await copies.host.users(signal)).find((one) => one.isRunning && mounts(one, name));
+    const task = (await copies.host.users(signal)).find(
+      (one) => one.isRunning && mounts(one, name),
+    );
     if (task === undefined || upgrade.fromMajor === upgrade.toMajor) return facts;
     const query = queryWith(shellIn(containers, task.containerId, signal), taskLogin);
     const cluster = await orUndefined(readCluster(query), signal);

@@ -138,7 +138,9 @@ export function copiedVolumes(
   if (release.checkpoint?.state === CheckpointState.checkpointTaking)
     return scopeOfRelease(view, stack.id, release).volumes;
   if (release.data?.phase === DataPhase.dataStaging) return release.data.volumes;
-  const stopped = release.returns.filter((way) => way.phase === ReturnPhase.returnCopying || isUpgrading(way));
+  const stopped = release.returns.filter(
+    (way) => way.phase === ReturnPhase.returnCopying || isUpgrading(way),
+  );
   if (stopped.length > 0) return stopped.flatMap(({ volumes }) => volumes);
   return [...(stack.memory.copy?.unfilled.keys() ?? [])].flatMap((name) => {
     const operation = activeOperation(volumeRow(view, name));

@@ -91,7 +91,7 @@ export function stepOf(
 }
 
 /** The directory in the container at which PostgreSQL looks for its files. */
-export function directoryOf(images: KnownImages, image: string, own: string): string {
+function directoryOf(images: KnownImages, image: string, own: string): string {
   return own || images.get(image)?.pgdata || usualDirectory(image, []);
 }
 

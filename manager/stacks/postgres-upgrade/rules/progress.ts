@@ -1,9 +1,5 @@
 // The course of a release that upgrades a PostgreSQL. `runUpgrade` does the work, and `nextReturn` takes it back.
-import {
-  ReturnPhase,
-  type DatabaseUpgrade,
-  type Release,
-} from '../../../../proto/gen/objects.ts';
+import { ReturnPhase, type DatabaseUpgrade, type Release } from '../../../../proto/gen/objects.ts';
 import type { UpgradeReport } from '../../../../proto/http/stacks.ts';
 import { backupRepository, storedBackups } from '../../../backups/rules/backups.ts';
 import type { Draft } from '../../../store/decider.ts';

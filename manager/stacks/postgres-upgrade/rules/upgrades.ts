@@ -22,7 +22,6 @@ import { volumeRow } from '../../../volumes/rules/users.ts';
 import { dataOfSpec, dataRecord, knownImages } from '../../data/rules/data-record.ts';
 import {
   databaseData,
-  directoryOf,
   leavesDirectory,
   stepOf,
   type DatabaseData,
@@ -57,12 +56,18 @@ export function upgradeOf(
     formerImage: mount.pinnedImage || mount.image,
     formerTarget: mount.target,
     target: next.target,
-    directory: directoryOf(images, imageOf(spec), data.pgdata),
+    // The node checks it before it writes.
+    directory: data.pgdata || images.get(imageOf(spec))?.pgdata || next.target,
   });
 }
 
 /** From version 18 on, the official image has its data one level above its earlier mount point. */
-export function whyMisplaced({ volume, to, target, directory }: DatabaseUpgrade): string | undefined {
+export function whyMisplaced({
+  volume,
+  to,
+  target,
+  directory,
+}: DatabaseUpgrade): string | undefined {
   if (isAtOrBelow(directory, target)) return undefined;
   const point = directory.replace(/\/\d+\/docker$/, '');
   return `${to} keeps its data in ${directory}: mount the volume ${volume} at ${point} instead of ${target}.`;
@@ -80,7 +85,8 @@ export function copiedData(
 ): DatabaseData | undefined {
   const namesake = source + spec.name.slice(stackOf(spec).length);
   const isDatabase = ({ service, target, pgdata, server }: DataMount): boolean =>
-    service === namesake && (server || databaseAtPath(target, [`PGDATA=${pgdata}`])) === 'PostgreSQL';
+    service === namesake &&
+    (server || databaseAtPath(target, [`PGDATA=${pgdata}`])) === 'PostgreSQL';
   const mount = dataRecord(view, source).find(isDatabase);
   const [place] = origins.entries().find(([, from]) => from === mount?.volume) ?? [];
   if (mount === undefined || place === undefined) return undefined;
@@ -114,7 +120,11 @@ export function upgradeOfPart(
 }
 
 /** The volumes of a service that `fillCopy` has filled in this release, with their sources. */
-function filledBy(view: StoreView, { id }: Release, spec: ServiceSpec): ReadonlyMap<string, string> {
+function filledBy(
+  view: StoreView,
+  { id }: Release,
+  spec: ServiceSpec,
+): ReadonlyMap<string, string> {
   const filled = dataOfSpec(view, spec).flatMap(({ volume }) => {
     const { operation } = volumeRow(view, volume) ?? {};
     const source = operation?.id.startsWith(id) ? operation.source : undefined;

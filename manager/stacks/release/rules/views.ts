@@ -172,7 +172,11 @@ export function releaseStatus(
   const copied = release.checkpoint?.id ? release.checkpoint.volumes : [];
   const Unsaved = copied.flatMap((one) => unsavedDataWarning(view, one) ?? []);
   const Upgrades = upgradeReports(view, release);
-  const summary = { ...releaseSummary(view, stack, release), ...(Unsaved[0] && { Unsaved }), ...(Upgrades[0] && { Upgrades }) };
+  const summary = {
+    ...releaseSummary(view, stack, release),
+    ...(Unsaved[0] && { Unsaved }),
+    ...(Upgrades[0] && { Upgrades }),
+  };
   if (release.state === ReleaseState.releaseRollingBack) {
     const [task] = unexitedJobs(view, release);
     const Awaits = task && `job ${task.revision.spec.name} to exit`;

@@ -27,10 +27,7 @@ import type { Moment } from '../../release/rules/extensions.ts';
 const socketPaths = /^\/(?:var\/run|run|tmp)(?:\/|$)/;
 
 /** Records the way back in the change set that gives a database its new version. */
-export function returnOps(
-  moment: Moment,
-  part: PartRow,
-): Op[] {
+export function returnOps(moment: Moment, part: PartRow): Op[] {
   const { view, stack, release } = moment;
   const upgrade = upgradeOfPart(view, stack, release, part);
   if (upgrade) return [putRelease(stack, withNewUpgrade(moment, part, upgrade))];

@@ -13,6 +13,7 @@ import {
   Table,
   UpdateState,
 } from '../../../../proto/gen/objects.ts';
+import { newUpgradeFacts } from '../../../../proto/gen/backups.ts';
 import { FetchRig } from '../../../lib/manager/fetch-rig.ts';
 import { requestOf } from '../../../lib/manager/releases-rig.ts';
 
@@ -203,12 +204,12 @@ describe('the plan', () => {
     expect((await rig.release(mongo('mongo:7'))).State).toBe('succeeded');
   });
 
-  test('names the commands that rebuild the indexes on another system', async () => {
+  test('says that it rebuilds the indexes on another system', async () => {
     const rig = new Rig();
     await rig.moved(postgres(), 'PostgreSQL 17 on Debian 12', 'PostgreSQL 17 on Debian 13');
     rig.files.databaseVersion = '17';
     expect((await rig.questions({ db: postgres(undefined, pull) }))[0]).toMatch(
-      /^major\/db explicit: .*REINDEX DATABASE.*REFRESH COLLATION VERSION/,
+      /^major\/db explicit: .*so its indexes are rebuilt/,
     );
   });
 
@@ -218,10 +219,10 @@ describe('the plan', () => {
     ['no files', '', { db: postgres('postgres:17') }, ['major/db explicit']],
     ['an image that converts', '16', { db: postgres('pgautoupgrade:17') }, ['major/db explicit']],
     [
-      'a fresh directory',
+      'another directory',
       '16',
       { db: postgres('postgres:17', { environment: { PGDATA: `${pgData}/17` } }) },
-      [],
+      ['major/db explicit'],
     ],
     [
       'a fresh volume',
@@ -238,13 +239,27 @@ describe('the plan', () => {
     expect(asked.filter((one) => one.startsWith('major/'))).toEqual(expected);
   });
 
-  test('refuses files that the new version cannot read, unless the question is accepted', async () => {
+  test.each([
+    [{}, /^db is upgraded from PostgreSQL 16.* to PostgreSQL 17.* 2 min, and it needs 1.\d+GiB/],
+    [{ losses: ['the replication slot cdc'] }, /It loses the replication slot cdc\./],
+    [{ freeBytes: 1e9 }, /^cannot upgrade .* needs 1.\d+GiB of free disk space, and its node has/],
+    [{ obstacle: 'the new image lacks x' }, /^cannot upgrade to .*: the new image lacks x$/],
+  ])('of an upgrade tells what the node has found: %j', async (facts, expected) => {
     const rig = new Rig();
     await rig.release({ db: postgres('postgres:16') });
-    rig.files.databaseVersion = '16';
-    const next = { db: postgres('postgres:17') };
-    await expect(rig.release(next, [])).rejects.toThrow('docs/guides/postgres-upgrade.md');
-    expect((await rig.release(next, ['major/db'])).Number).toBe(2);
+    const upgrade = newUpgradeFacts({ neededBytes: 2e9, freeBytes: 3e9, ...facts });
+    rig.jobResult = () => ({ upgrade });
+    const { Errors, Questions } = await rig.plan({ db: postgres('postgres:17') }, { volumes });
+    expect(Errors[0]?.Message ?? Questions[0].Text).toMatch(expected);
+  });
+
+  test('says why it cannot upgrade a part of a volume', async () => {
+    const rig = new Rig();
+    const part = { volumes: [{ ...mount(pgData), volume: { subpath: 'pg' } }] };
+    await rig.release({ db: postgres('postgres:16', part) });
+    expect(await rig.questions({ db: postgres('postgres:17', part) })).toEqual([
+      expect.stringContaining('cannot do that, because shop_data/pg is not a whole local volume'),
+    ]);
   });
 
   test('an update whose plan could not pull in time stops before it changes anything', async () => {
