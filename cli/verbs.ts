@@ -84,6 +84,10 @@ export class CliCommand extends Command {
     );
   }
 
+  verboseOption(): this {
+    return this.option('--verbose', 'print every step of the release, and where its time went');
+  }
+
   restoreOptions(): this {
     return this.option(
       '--restore',

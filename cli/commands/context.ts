@@ -133,6 +133,8 @@ export interface CommandContext {
   readonly startedAtMs?: number;
   /** Only a deploy has one. */
   readonly timer?: PhaseTimer | undefined;
+  /** True in a command that has `--verbose`, unless the user gave that flag. */
+  readonly isBrief?: boolean;
   /**
    * Writes results to standard output. The text must include its own line feeds.
    * @throws CliError if the output is a file that does not take the text
@@ -169,6 +171,11 @@ export interface CommandContext {
 /** For a command that means one node, and so must not fail over. */
 export function onOwnNode(context: CommandContext): CommandContext {
   return { ...context, api: context.api.ownNode?.() ?? context.api };
+}
+
+/** Prints a line of progress that a brief command leaves out. */
+export function printDetail(context: CommandContext, line: string): void {
+  if (context.isBrief !== true) context.err(`${line}\n`);
 }
 
 /** The flags that choose how a command prints its result. */

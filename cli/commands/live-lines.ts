@@ -2,8 +2,11 @@ import { printable } from '../render/text.ts';
 import type { CommandContext } from './context.ts';
 
 const drawEveryMs = 200;
+
 /** Without a terminal, work prints its progress at most this often, so quicker work prints none. */
-export const printEveryMs = 5000;
+export function printEveryMs({ isBrief }: CommandContext): number {
+  return isBrief ? 15_000 : 5000;
+}
 
 /** Shows progress on standard error until it is disposed of: in place on a terminal, and otherwise the lines that have changed. */
 export function liveLines(context: CommandContext, read: () => readonly string[]): Disposable {
@@ -11,7 +14,7 @@ export function liveLines(context: CommandContext, read: () => readonly string[]
   const ended = new AbortController();
   const show = async (): Promise<void> => {
     for (let shown: readonly string[] = []; ;) {
-      await context.clock.sleep(screen ? drawEveryMs : printEveryMs, ended.signal);
+      await context.clock.sleep(screen ? drawEveryMs : printEveryMs(context), ended.signal);
       if (ended.signal.aborted) return;
       const lines = read().map((line) => printable(line));
       if (screen) screen.draw(lines);

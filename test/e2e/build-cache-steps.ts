@@ -28,7 +28,7 @@ function projectOn({ engine, node, disk, image }) {
       join(directory, 'Dockerfile'),
       `FROM ${image} AS build\nCOPY busybox /\nRUN ["/busybox", "sh", "-c", "${script}"]\nFROM ${image}\nCOPY --from=build /out /\n`,
     );
-    const args = ['deploy', 'built', '--project-directory', directory];
+    const args = ['deploy', 'built', '--verbose', '--project-directory', directory];
     const result = await runCommand(['env', path, process.execPath, main, ...args], {
       SHOAL_HOST: `unix://${node.socketPath}`,
       DOCKER_HOST: `unix://${isLocal ? engine.socketPath : `${directory}/none.sock`}`,

@@ -137,7 +137,7 @@ test("builds on the client's engine, bases first, and moves no tag in the cluste
 });
 
 test('an unchanged project pushes nothing, also for an operator', async () => {
-  const { stdout, stderr } = await deploy({ SHOAL_TOKEN: tokens.operator });
+  const { stdout, stderr } = await deploy({ SHOAL_TOKEN: tokens.operator }, '--verbose');
   expect(stdout).toContain('shop is up to date');
   expect(stderr).not.toContain('pushing');
 });

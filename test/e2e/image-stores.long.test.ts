@@ -144,7 +144,7 @@ test.for([
     const compose = `services: { app: { image: "${name}:1", build: ${build}, deploy: { mode: global } } }`;
     await fs.mkdir(join(directory, name));
     await fs.writeFile(join(directory, name, 'compose.yaml'), compose);
-    const deploy = ['deploy', name, '--project-directory', join(directory, name)];
+    const deploy = ['deploy', name, '--verbose', '--project-directory', join(directory, name)];
     outputOf(await shoal(client, manager, deploy));
     const containers = [...(await running(1, name)), ...(await running(2, name))];
     expect(containers).toHaveLength(2);
@@ -178,7 +178,7 @@ test.for([
   const token = { ...operator, SHOAL_TOKEN: outputOf(await bed.host(1).shoal(...create)) };
   const deploy = async (text) => {
     await write('text', text);
-    const args = ['deploy', name, '--project-directory', join(directory, name)];
+    const args = ['deploy', name, '--verbose', '--project-directory', join(directory, name)];
     return await shoal(client, manager, args, who === 'an admin' ? {} : token);
   };
 
@@ -234,7 +234,7 @@ test.for([
         Buffer.concat([large.subarray(0, 4e6), Buffer.from(text), large.subarray(4e6)]),
       );
       await write('app/text', text);
-      const args = ['deploy', name, '--project-directory', join(directory, name)];
+      const args = ['deploy', name, '--verbose', '--project-directory', join(directory, name)];
       const result = await shoal(client, manager, args, {}, network);
       outputOf(result);
       expect(result.stderr).not.toContain('cannot send single layers');

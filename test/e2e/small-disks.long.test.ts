@@ -111,7 +111,7 @@ describe('on small disks', { timeout: 2_400_000 }, () => {
   test('every deploy succeeds with its checkpoint', async () => {
     for (let version = 1; version <= releases; version += 1) {
       await write(version);
-      const output = await run('shoal deploy --yes 2>&1');
+      const output = await run('shoal deploy --yes --verbose 2>&1');
       if (version > 1) expect(output).toMatch(/checkpoint of shop_data\d, shop_data\d taken/);
       const change = `${random('/data/table', size.data)}; echo ${version} > /data/version`;
       await Promise.all(['db1', 'db2'].map((name) => inService(name, change)));

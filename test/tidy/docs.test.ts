@@ -96,7 +96,7 @@ describe('docs', () => {
   test('deploy.md quotes the failed releases of the tutorial', () => {
     const lines = namesIn(
       readText('docs/guides/deploy.md'),
-      /^(.*(?:was rolled back \(|--data --before|data returns to).*)$/gm,
+      /^(.*(?:was rolled back: |--data --before|data returns to).*)$/gm,
     );
     expect(lines).not.toEqual([]);
     const tutorial = readText('docs/start/tutorial.md').split('\n');

@@ -64,7 +64,7 @@ async function followBackup(
   let work = 'backing up';
   const observe = async (): Promise<Observation<BackupStatus>> => {
     const status = await callRoute(context, 'GET /shoal/volumes/backup', { query }, signal);
-    if (status.Served < Requested && context.clock.nowMs() - askedMs >= printEveryMs)
+    if (status.Served < Requested && context.clock.nowMs() - askedMs >= printEveryMs(context))
       [work, askedMs] = [(await activityOf(context, name, signal)) ?? work, context.clock.nowMs()];
     const lines = new Map([[name, printable(`${name}: ${work}`)]]);
     return { lines, result: status.Served >= Requested ? status : undefined };

@@ -21,6 +21,7 @@ export interface UpFlags extends ShipFlags {
   readonly removeOrphans?: boolean;
   readonly forceRecreate?: boolean;
   readonly dryRun?: boolean;
+  readonly verbose?: boolean;
   readonly timestamps?: boolean;
 }
 
@@ -47,6 +48,7 @@ export async function runComposeUp(
     withRegistryAuth: flags.withRegistryAuth,
     yes: flags.yes === true,
     accept: flags.accept,
+    verbose: flags.verbose === true,
     restore: flags.restore,
     ...(Number(flags.waitTimeout) > 0 && { timeout: `${flags.waitTimeout}s` }),
   };

@@ -90,6 +90,7 @@ function addUpAndDown(compose: CliCommand, runner: Runner): void {
     .option('--timestamps', 'print the time of each log line')
     .yesOption()
     .acceptOption()
+    .verboseOption()
     .restoreOptions()
     .addOption(always('--quiet-pull', 'pulls print no progress'))
     .addOption(always('--no-color', 'Shoal adds no colours'))

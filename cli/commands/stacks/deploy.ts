@@ -10,7 +10,9 @@ import type { ArchiveHost } from '../volumes/archives/port.ts';
 import type { DockerHost } from '../images/build/host.ts';
 import { getStack } from '../compose/find-stack.ts';
 import { loadProject } from '../compose/project.ts';
-import { type CommandContext, isRefusal } from '../context.ts';
+import { type CommandContext, isRefusal, printDetail } from '../context.ts';
+import { liveLines } from '../live-lines.ts';
+import type { ProjectPath } from '../../compose/paths/project-paths.ts';
 import { callRoute } from '../shoal-api.ts';
 import { printUrls, warnOfMissingCertificates } from './sites.ts';
 import { adviseOnLostStart, followRelease } from './follow.ts';
@@ -67,12 +69,12 @@ export async function runDeploy(
   args: DeployArgs,
   signal: AbortSignal,
 ): Promise<StackPlan> {
-  const context = withTimer(plain);
+  const context = withTimer({ ...plain, isBrief: args.flags.verbose !== true });
   try {
     return await loadAndDeploy(context, args, signal);
   } finally {
     // The phase `other` follows the verdict. Without a verdict, the deploy was refused or may continue in the cluster.
-    if (context.timer.phase === 'other') context.err(`${context.timer.line()}\n`);
+    if (context.timer.phase === 'other') printDetail(context, context.timer.line());
   }
 }
 
@@ -120,7 +122,7 @@ async function deployProject(
   const prepared = withProxyNote(chosen, project.model, docker);
   const part = { name, part: prepared, whole: (): PreparedProject => whole, stack: known };
   const { request, paths } = prepared;
-  const isQuiet = context.sinks.out.isTerminal && flags.json !== true && flags.plan !== true;
+  const isQuiet = context.isBrief && flags.plan !== true;
   const { lines, digests } = projectNotes(prepared, disk, isQuiet ? known.NoteDigests : []);
   const body: DeployRequest = {
     ...request,
@@ -164,26 +166,26 @@ async function deployProject(
     { name, body: { ...body, ...consent, Basis: plan.Basis } },
     signal,
   ).catch(adviseOnLostStart(name, signal));
-  await followToEnd(context, { started, flags, host, offer, isQuiet }, signal);
+  await followToEnd(context, { started, flags, host, offer }, signal);
   return plan;
 }
 
 interface Started extends Pick<DeployArgs, 'flags' | 'host'> {
   readonly started: { readonly Plan: StackPlan; readonly Release?: number | undefined };
   readonly offer: SnapshotOffer;
-  readonly isQuiet: boolean;
 }
 
 /** Waits for the verdict, and prints what follows a success. */
 async function followToEnd(
   context: CommandContext,
-  { started: { Plan: plan, Release: number }, flags, host, offer, isQuiet }: Started,
+  { started: { Plan: plan, Release: number }, flags, host, offer }: Started,
   signal: AbortSignal,
 ): Promise<void> {
   await followRelease(context, { plan, number }, flags, signal).catch(
     nameWaitingVariables(context, host, signal),
   );
-  if (isQuiet && flags.detach !== true) await printUrls(context, plan, signal);
+  if (context.sinks.out.isTerminal && flags.json !== true && flags.detach !== true)
+    await printUrls(context, plan, signal);
   await offer.afterRelease(signal);
   if (flags.detach !== true) await warnOfMissingCertificates(context, plan, signal);
 }
@@ -284,15 +286,17 @@ export async function acceptAndUpload(
     await importLargeData(context, imports, signal);
   }
   await images.push(signal);
-  await uploadTrees(
-    context,
-    { stack: plan.Stack, paths, disk },
-    ({ path }) => {
+  {
+    using shown = new DisposableStack();
+    let line = '';
+    const announce = ({ path }: ProjectPath): void => {
       context.timer?.enter('upload');
-      context.err(`uploading ${printable(path)}\n`);
-    },
-    signal,
-  );
+      if (context.isBrief && line === '') shown.use(liveLines(context, () => [line]));
+      line = `uploading ${printable(path)}`;
+      printDetail(context, line);
+    };
+    await uploadTrees(context, { stack: plan.Stack, paths, disk }, announce, signal);
+  }
   context.timer?.enter('plan');
   // A restore has given its host path a home.
   const HostPaths = plan.HostPaths?.filter(({ Path }) => !restored.has(Path));

@@ -17,17 +17,21 @@ import { runServiceLogs } from '../logs/logs.ts';
 import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
 import { checkpointText } from './render/checkpoints.ts';
-import { progressLine, releaseScreen } from './render/progress.ts';
+import { progressNotes } from './progress-notes.ts';
+import { releaseScreen } from './render/progress.ts';
+import { causeAndNotes } from '../../../common/pure/stacks/release-cause.ts';
 import { changedNothing } from '../../../common/pure/stacks/unchanged-cause.ts';
-import { workOf } from '../../../common/pure/text/progress-text.ts';
 import { printEveryMs } from '../live-lines.ts';
 
 const pollMs = 100;
-/** A release whose services have been up for this long waits for its routes. */
+/** An unchanged service that is not ready for this long holds the release up. */
 const silenceMs = 5000;
 const routesLine = "all services are up; waiting until the stack's routes serve requests";
 const unchangedLine =
   'the release waits for unchanged services too: fix what "shoal status" names, or it fails at its timeout, which can undo its changes';
+const dataLine = 'the rollback has not undone what this release wrote to volumes or databases';
+/** The status of a task that says no more than the release's cause. */
+const plainStatus = /^(started|finished|failed)?(: )?(task: non-zero exit \(\d+\))?$/;
 const redrawMs = 1000;
 const activitiesMax = 8;
 const statusRoute = 'GET /shoal/stacks/:name/releases/:number';
@@ -36,6 +40,7 @@ const logLines = 20;
 export interface FollowFlags {
   readonly detach?: boolean;
   readonly json?: boolean;
+  readonly verbose?: boolean;
 }
 
 /** A release that has started. `number` is undefined if nothing had to change. */
@@ -56,13 +61,18 @@ const failureCodes: Partial<Record<ReleaseStateName, number>> = {
  * @throws CliError unless it has succeeded
  */
 export async function followRelease(
-  context: CommandContext,
+  given: CommandContext,
   { number, isRollbackWanted = false, ...known }: Started,
   flags: FollowFlags,
   signal: AbortSignal,
 ): Promise<ReleaseStatus['Services']> {
+  const context = { ...given, isBrief: flags.verbose !== true };
   const [Stack, plan] = 'plan' in known ? [known.plan.Stack, known.plan] : [known.stack];
   let Checkpoint = plan?.Checkpoint;
+  /** The verdict with all of the stored cause. */
+  let whole: string | undefined;
+  /** The lines below the verdict of a failure, and above any other. */
+  const notes: string[] = [];
   const conclude = (
     Outcome: string,
     Message: string,
@@ -71,9 +81,19 @@ export async function followRelease(
   ): void => {
     // A deploy that has neither built nor changed anything has no time to account for.
     if (number !== undefined || context.timer?.has('build')) context.timer?.enter('other');
-    const verdict = { Stack, Release: number, Outcome, Message, Checkpoint, Plan: plan };
+    const verdict = {
+      Stack,
+      Release: number,
+      Outcome,
+      Message: whole ?? Message,
+      Checkpoint,
+      Plan: plan,
+    };
     if (flags.json === true) context.out(`${JSON.stringify({ ...verdict, SiteFailure })}\n`);
-    if (exitCode !== exitCodes.ok) throw new CliError(printable(Message), exitCode);
+    const below = notes.map((line) => printable(line));
+    if (exitCode !== exitCodes.ok)
+      throw new CliError([printable(Message), ...below].join('\n'), exitCode);
+    for (const line of below) context.err(`${line}\n`);
     if (flags.json !== true) context.out(`${printable(Message)}\n`);
   };
   if (number === undefined) {
@@ -92,11 +112,17 @@ export async function followRelease(
   for (const one of status.Upgrades ?? []) context.err(`${printable(upgradeText(one))}\n`);
   const { SiteFailure } = status;
   if (Checkpoint?.State !== 'skipped') ({ Checkpoint } = status);
-  if (Checkpoint) context.err(`${printable(checkpointText(Checkpoint))}\n`);
+  // The plan has announced a checkpoint that was taken, and `awaitEnd` has named a skipped one.
+  const isAsPlanned = context.isBrief && plan?.Checkpoint && !plan.Checkpoint.Reason;
+  const isSaid =
+    status.Checkpoint?.State === 'skipped' || (isAsPlanned && Checkpoint?.State === 'kept');
+  if (Checkpoint && !isSaid) context.err(`${printable(checkpointText(Checkpoint))}\n`);
+  const [cause, ...kept] = causeAndNotes(status.Failure);
+  notes.push(...kept);
+  if (status.State === 'rolled-back' && !changedNothing(cause)) notes.push(dataLine);
   // The advice says how to bring back a volume that has moved since.
   const isUndoable = Checkpoint?.State === 'kept' || Checkpoint?.State === 'incomplete';
-  if (status.Failure && isUndoable && status.DataAdvice)
-    context.err(`${printable(status.DataAdvice)}\n`);
+  if (status.Failure && isUndoable && status.DataAdvice) notes.push(status.DataAdvice);
   if (status.DataReplaced)
     context.err(
       `${printable(`to read the replaced data, run "shoal deploy ${Stack}-old --data-from ${Stack} --at ${status.DataReplaced}"`)}\n`,
@@ -115,9 +141,10 @@ export async function followRelease(
       SiteFailure,
     );
   } else {
-    if (SiteFailure) context.err(`${printable(siteText)}\n`);
+    if (SiteFailure) notes.push(siteText);
+    whole = `${release} ${verdictText(status)}`;
     const exitCode = isAsWanted ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
-    conclude(status.State, `${release} ${verdictText(status)}`, exitCode, SiteFailure);
+    conclude(status.State, `${release} ${verdictText(status, cause)}`, exitCode, SiteFailure);
   }
   return status.Services;
 }
@@ -150,19 +177,15 @@ function unchangedText(stack: string, warnings: StackPlan['Warnings'] = []): str
   return `${stack} is up to date${names.size > 0 ? rest : ''}`;
 }
 
-function verdictText({
-  State,
-  StartedAt,
-  EndedAt,
-  Traffic,
-  Failure,
-  RollbackFailure,
-}: ReleaseStatus): string {
+function verdictText(
+  { State, StartedAt, EndedAt, Traffic, Failure, RollbackFailure }: ReleaseStatus,
+  given: string | undefined = Failure?.Cause,
+): string {
   const ms = (parseRfc3339(EndedAt ?? '') ?? 0) - (parseRfc3339(StartedAt) ?? 0);
   const time = `${(Math.max(0, ms) / 1000).toFixed(1)} s`;
   if (State === 'succeeded') return `succeeded in ${time}${Traffic ? `: ${Traffic}` : ''}`;
-  const cause = Failure?.Cause.replace(/\.$/, '');
-  if (State === 'rolled-back') return `was rolled back (data is not): ${cause}`;
+  const cause = given?.replace(/\.$/, '');
+  if (State === 'rolled-back') return `was rolled back: ${cause}`;
   if (State === 'failed')
     return `failed${changedNothing(cause) || Failure?.Removed ? '' : ', and stays in place for inspection'}: ${cause}`;
   return `could not be rolled back: ${RollbackFailure?.Cause}. It had failed: ${cause}`;
@@ -206,7 +229,7 @@ export function awaitEnd(
   const noteOutages = outageNotes(context);
   let upSinceMs: number | undefined;
   let wasSeen = false;
-  let askAtMs = context.clock.nowMs() + printEveryMs;
+  let askAtMs = context.clock.nowMs() + printEveryMs(context);
   let activities: readonly string[] = [];
   const observe = async (): Promise<Observation<ReleaseStatus>> => {
     const isDue = context.clock.nowMs() >= askAtMs;
@@ -218,14 +241,13 @@ export function awaitEnd(
     wasSeen = true;
     if (!status.EndedAt) context.timer?.enter(phaseOf(status));
     if (status.Awaits) sayOnce(`waiting for ${status.Awaits}`);
-    if (isDue) askAtMs = context.clock.nowMs() + (screen ? redrawMs : printEveryMs);
+    if (isDue) askAtMs = context.clock.nowMs() + (screen ? redrawMs : printEveryMs(context));
     if (isDue || status.EndedAt) activities = status.Activities?.slice(0, activitiesMax) ?? [];
     if (screen === undefined) for (const line of activities) sayOnce(line);
-    if (status.State === 'running' && status.Checkpoint?.State === 'skipped')
-      sayOnce(checkpointText(status.Checkpoint));
+    if (status.Checkpoint?.State === 'skipped') sayOnce(checkpointText(status.Checkpoint));
     for (const text of status.Unsaved ?? []) sayOnce(`Warning: ${text}`);
     const changed = status.Services.filter(({ Changed, State }) => Changed || State === 'failed');
-    if (screen === undefined) for (const one of changed) noteProgress(one.Name, progressLine(one));
+    if (screen === undefined) for (const one of changed) noteProgress(one);
     noteUnchanged(status);
     await noteOutages(status, signal);
     const isUp =
@@ -234,7 +256,7 @@ export function awaitEnd(
       status.Services.every(({ State }) => State === 'ready' || State === 'done');
     upSinceMs =
       isUp && status.State === 'running' ? (upSinceMs ?? context.clock.nowMs()) : undefined;
-    if (upSinceMs !== undefined && context.clock.nowMs() - upSinceMs >= silenceMs)
+    if (upSinceMs !== undefined && context.clock.nowMs() - upSinceMs >= printEveryMs(context))
       sayOnce(routesLine);
     // A rollback soon removes the tasks of a new service, so their logs are read at once.
     for (const failure of [status.Failure, status.RollbackFailure]) {
@@ -256,25 +278,6 @@ function phaseOf({ State, Awaits, Checkpoint }: ReleaseStatus): Phase {
   if (State === 'rolling-back') return 'rollback';
   if (Awaits) return 'waiting';
   return Checkpoint?.State === 'taking' ? 'checkpoint' : 'start';
-}
-
-/** Returns a function that prints a service's new lines at once, and an earlier one or an amount once the last has stood for a while. */
-function progressNotes({ clock, err }: CommandContext): (name: string, line: string) => void {
-  const shown = new Set<string>();
-  const last = new Map<string, { line: string; atMs: number; printedAtMs: number }>();
-  return (name, line) => {
-    const known = last.get(name);
-    const atMs = clock.nowMs();
-    // A task's message follows the count of the tasks.
-    const message = line.replace(/\d+ of \d+ tasks?/, '');
-    if (known?.line !== line) {
-      if (known && workOf(message) !== message && atMs - known.printedAtMs < printEveryMs) return;
-      if (shown.has(line) && atMs - (known?.atMs ?? 0) < 2 * silenceMs) return;
-      err(`${printable(line)}\n`);
-    }
-    shown.add(line);
-    last.set(name, { line, atMs, printedAtMs: known?.line === line ? known.printedAtMs : atMs });
-  };
 }
 
 /** Returns a function that names the unchanged services that stay unready, and says once what to do. */
@@ -325,6 +328,7 @@ async function printTask(
     write: (bytes: Uint8Array) => Promise.resolve(void pieces.push(bytes)),
   };
   const label = printable(`${service}, task ${shortId(taskId)}`);
+  let isNamed = true;
   try {
     const task = await getObject(context.api, '/tasks', taskId, signal);
     const reported = task?.Status?.Message ?? '';
@@ -333,7 +337,8 @@ async function printTask(
     const error = task?.Status?.Err ?? '';
     const status = error.endsWith(`; ${state}`) ? [error] : [state, error];
     const text = withHealthNote(status.filter(Boolean).join(': '), { message: state, output });
-    context.err(`${label}: ${printable(text)}\n`);
+    isNamed = !context.isBrief || !plainStatus.test(text);
+    if (isNamed) context.err(`${label}: ${printable(text)}\n`);
     const flags = { raw: true, tail: String(logLines) };
     await runServiceLogs(
       { ...context, sinks: { out: sink, err: sink } },
@@ -345,5 +350,6 @@ async function printTask(
     context.err(`${label}: its log cannot be read: ${printable(error.message)}\n`);
   }
   const log = printableLog(new TextDecoder().decode(concatBytes(pieces))).trimEnd();
+  if (log !== '' && !isNamed) context.err(`${label}: its log ends with\n`);
   if (log !== '') context.err(`${log.replace(/^/gm, '  | ')}\n`);
 }

@@ -12,7 +12,7 @@ import { type BuildSite, chooseSite, withPlatforms } from '../images/build/build
 import { ImageSender, type Push } from '../images/build/image-sender.ts';
 import { decideBuilds, type Decision, decisionLines } from '../images/build/reuse.ts';
 import { StackBuilds } from '../images/build/stack-builds.ts';
-import { CliError, type DaemonApi } from '../context.ts';
+import { CliError, type DaemonApi, printDetail } from '../context.ts';
 import { Lanes } from '../../../common/run/lanes.ts';
 
 const parallelPushes = 4;
@@ -105,7 +105,9 @@ export class ProjectImages implements AsyncDisposable {
     };
     if (all.every(({ ids }) => ids) && !(await setup.bases.confirm(work)))
       return await this.decide(given, signal);
-    if (mode !== 'all') this.#say(decisionLines(decisions, forceFlag));
+    if (mode !== 'all')
+      for (const line of decisionLines(decisions, forceFlag))
+        printDetail(this.#parts.context, line);
     if (setup.site === undefined && this.#due().length > 0)
       throw new CliError(
         'this machine has no Docker Engine that responds, and building on a node needs the admin role. Start Docker here, or set DOCKER_HOST to an engine\nnothing was changed',
@@ -224,6 +226,7 @@ export class ProjectImages implements AsyncDisposable {
     const signal = AbortSignal.any([given, failed.signal]);
     const isAdmin = await this.#builds.isAdmin(signal);
     const lanes = new Lanes(parallelPushes);
+    const warnings: string[] = [];
     const runs = this.#targets.flatMap((target) => {
       const { tag, built } = target;
       if (built === undefined) return [];
@@ -241,7 +244,7 @@ export class ProjectImages implements AsyncDisposable {
       const run = async (): Promise<void> => {
         const { pinned, failures } = await this.#sender.push(push, signal);
         // Such a node fetches the image when a task needs it.
-        lines.push(...failures.map((line) => `warning: ${line}`));
+        warnings.push(...failures.map((line) => `Warning: ${line}`));
         target.id = digestOf(pinned);
       };
       return { tag, lines, done: lanes.run(built.image.id, run, signal) };
@@ -249,11 +252,12 @@ export class ProjectImages implements AsyncDisposable {
     const settled = Promise.allSettled(runs.map(({ done }) => done));
     try {
       for (const { tag, lines, done } of runs) {
-        context.err(`pushing ${printable(tag)}\n`);
+        printDetail(context, `pushing ${printable(tag)}`);
         const shown = this.#sender.show();
         await done.finally(() => {
           shown[Symbol.dispose]();
-          this.#say(lines.map((line) => `  ${line}`));
+          for (const line of lines) printDetail(context, `  ${line}`);
+          this.#say(warnings.splice(0));
         });
       }
     } catch (error) {

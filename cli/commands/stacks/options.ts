@@ -81,6 +81,7 @@ function addReleaseOptions(command: CliCommand): CliCommand {
     )
     .yesOption()
     .acceptOption()
+    .verboseOption()
     .jsonOption('print the verdict, or with --plan the plan, as JSON');
 }
 
@@ -142,6 +143,7 @@ function addWaitVerb(stack: CliCommand, run: RunBody): void {
   addComposeOptions(stack.command('wait'))
     .description("follow the release in progress, or report the last; exits with a deploy's codes")
     .argument('[stack]', "name of the stack; else the project's")
+    .verboseOption()
     .jsonOption('print the verdict as JSON')
     .action(async (name: string | undefined, flags: StackWaitFlags) => {
       const { runStackWait } = await import('./wait.ts');

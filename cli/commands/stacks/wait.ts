@@ -14,6 +14,7 @@ import { withStackName } from './stack-name.ts';
 
 export interface StackWaitFlags extends ComposeOptions {
   readonly json?: boolean;
+  readonly verbose?: boolean;
 }
 
 interface WaitArgs {

@@ -78,7 +78,7 @@ function mountSteps(cluster: Cluster): void {
     });
     const { stderr } = await cluster.run('shoal deploy --accept mount/app//data', 'undone');
     console.log(stderr);
-    expect(stderr).toMatch(/was rolled back.*"shoal volume export undone_second FILE"/);
+    expect(stderr).toMatch(/was rolled back.*"shoal volume export undone_second FILE"/s);
     await cluster.expectProblem('release-failed', 'undone_second');
     await ledger.expectIntact();
     await cluster.must(

@@ -95,7 +95,7 @@ class Team {
     return this.cluster.exec('built_app', `cat ${paths}`);
   }
 
-  async expectSkip(name: string, line = 'shoal deploy'): Promise<void> {
+  async expectSkip(name: string, line = 'shoal deploy --verbose'): Promise<void> {
     const { id } = await this.cluster.container('built_app');
     const output = await this.as(name, line);
     expect(output).toContain(skipped);
@@ -124,11 +124,14 @@ function reuseSteps(team: Team): void {
   });
 
   test("a teammate's deploy of the same files builds and restarts nothing", async () => {
-    expect(await team.as('ann', 'shoal deploy --yes')).toMatch(
+    expect(await team.as('ann', 'shoal deploy --yes --verbose')).toMatch(
       /pushing built-app[^]*^the deploy took .*, build .*, push .*, start /m,
     );
     await team.cluster.exec('built_app', 'echo kept >/data/file');
-    await team.expectSkip('bob', 'shoal deploy --plan; shoal deploy; shoal compose build');
+    await team.expectSkip(
+      'bob',
+      'shoal deploy --plan; shoal deploy --verbose; shoal compose build',
+    );
     expect(await team.as('bob', 'docker images -q')).toBe('');
   });
 
@@ -140,7 +143,7 @@ function reuseSteps(team: Team): void {
     await team.as('bob', 'shoal deploy --yes; echo one >app/code');
     expect(await team.read('/code /data/file')).toBe('two\nkept');
     expect(await team.as('bob', 'shoal compose run --rm app cat /code')).toMatch(/--build.*two/s);
-    expect(await team.as('bob', 'shoal compose up -d --yes')).toContain(skipped);
+    expect(await team.as('bob', 'shoal compose up -d --yes --verbose')).toContain(skipped);
     expect(await team.read('/code /build')).toBe(first);
   });
 
@@ -181,7 +184,7 @@ function loginStep(team: Team): void {
     await writeFile(team.cluster.path('ann/compose.override.yaml'), JSON.stringify({ services }));
     expect(await team.as('ann', 'shoal deploy', 1)).toContain('pass --with-registry-auth');
     await team.as('ann', 'shoal deploy --with-registry-auth');
-    await team.expectSkip('ann', 'shoal deploy --pull; rm compose.override.yaml');
+    await team.expectSkip('ann', 'shoal deploy --pull --verbose; rm compose.override.yaml');
   });
 }
 

@@ -50,7 +50,7 @@ export function neededSteps(cluster: Cluster): void {
     const line = 'MIGRATE="echo second >/data/orders" shoal deploy --yes';
     expect(await cluster.refusal(line, 'till')).toMatch(/unhealthy.*--checkpoint.*--no-checkpoint/);
     expect(await orders()).toBe('first');
-    expect(await must(`${line} --checkpoint`)).toMatch(/checkpoint of \S+ taken/);
+    expect(await must(`${line} --checkpoint --verbose`)).toMatch(/checkpoint of \S+ taken/);
     expect(await orders()).toBe('second');
   });
 
@@ -65,7 +65,7 @@ export function neededSteps(cluster: Cluster): void {
     await expect
       .poll(async () => JSON.stringify(await cluster.problems()), patience)
       .toContain('gone for good');
-    await using deploy = cluster.start(`ROUND=2 ${line} 2>&1`, 'till');
+    await using deploy = cluster.start(`ROUND=2 ${line} --verbose 2>&1`, 'till');
     await deploy.untilSaid(`waiting for node ${host.name}`).finally(() => host.startDaemon());
     expect([await deploy.exit(), deploy.stdout]).toEqual([
       0,

@@ -7,7 +7,7 @@ import { Billing, until, type Command } from './overlap-stack.ts';
 
 /** Long enough for a command that does not wait to stop the database, or to give its verdict. */
 const quietMs = 4000;
-const deploy = (migration: string) => `MIGRATION=${migration} shoal deploy --yes`;
+const deploy = (migration: string) => `MIGRATION=${migration} shoal deploy --yes --verbose`;
 const stepsTo = (last: number) => Array.from({ length: last }, (_, index) => index + 1);
 const undo = 'shoal stack rollback billing --data --before 2';
 const awaitsRelease = 'waiting for release 2 of stack billing';

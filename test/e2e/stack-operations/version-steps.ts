@@ -122,7 +122,7 @@ export function redisVersionSteps(cluster: Cluster): void {
     const writer = 'while redis-cli incr writes >next; do mv next acknowledged; sleep 0.05; done';
     await cluster.exec('board_redis', `(${writer}) >/dev/null 2>&1 &`);
     const output = await project.run('shoal deploy --pull --accept major/redis', 3);
-    expect(output).toMatch(/was rolled back .*board_redis is back on its old version/);
+    expect(output).toMatch(/was rolled back: .*board_redis is back on its old version/s);
     expect(await state()).toEqual(['8.6', '100']);
     const acknowledged = Number(await cluster.exec('board_redis', 'cat acknowledged'));
     expect(acknowledged).toBeGreaterThan(0);
@@ -133,7 +133,7 @@ export function redisVersionSteps(cluster: Cluster): void {
     await Promise.all([publishRedis('8.8'), publishWeb('exit 1')]);
     const output = await project.run('shoal deploy --pull --accept major/redis', 3);
     expect(output).toContain('redis changes from Redis 8.6 to Redis 8.8');
-    expect(output).toMatch(/was rolled back .*redis stays on Redis 8\.8.*web failed/);
+    expect(output).toMatch(/was rolled back: web failed.*redis stays on Redis 8\.8/s);
     expect(await state()).toEqual(['8.8', '100']);
     expect(await project.run('shoal deploy')).toContain('board is up to date');
     await redis('rpush queue later');

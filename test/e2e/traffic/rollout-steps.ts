@@ -34,7 +34,9 @@ export function rolloutSteps(cluster: TrafficCluster): void {
     const bad = await deploy('500');
     console.log(good.stdout, bad.stderr);
     expect(bad.code).not.toBe(0);
-    expect(bad.stderr).toMatch(/was rolled back .*: the new tasks failed \d+ of \d+ requests/);
+    expect(bad.stderr).toMatch(
+      /was rolled back: web failed: the new tasks failed \d+ of \d+ requests/,
+    );
     expect((await load.stop()).badStatuses).toBeGreaterThan(0);
 
     await using after = loadRoute(bed.host(1), 'shop', 4);

@@ -50,7 +50,7 @@ async function deploy(keys: string, context = 'app') {
     'compose.yaml',
     `services: { web: { build: { context: "${context}", ${keys} } } }\nsecrets: { s: { environment: GREETING }, f: { file: token } }`,
   );
-  const args = ['deploy', 'shop', '--project-directory', daemon.folder];
+  const args = ['deploy', 'shop', '--verbose', '--project-directory', daemon.folder];
   const { code, err } = await runShoal(daemon.host, args, '', variables());
   expect([code, daemon.seen('POST /shoal/stacks/shop/plan')]).toEqual([1, []]);
   return err.replaceAll(`${daemon.folder}/`, '');
@@ -134,7 +134,7 @@ test("a build starts on the base's last digest, and the registry's response deci
       keys.push(Keys[0]);
       return { json: { ID: Keys[0] === heldKey ? 'held' : undefined } };
     });
-    const args = ['deploy', '--project-directory', daemon.folder];
+    const args = ['deploy', '--verbose', '--project-directory', daemon.folder];
     return { keys, err: (await runShoal(daemon.host, args, '', variables())).err };
   };
   const first = await deployOn('one');

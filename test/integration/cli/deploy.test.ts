@@ -67,7 +67,7 @@ async function deploy(keys: string, ...flags: string[]) {
   return {
     code,
     out: out.replaceAll(`${daemon.folder}/`, ''),
-    err: err.replaceAll(`${daemon.folder}/`, '').replace(/(?<=^the deploy took ).*/m, '...'),
+    err: err.replaceAll(`${daemon.folder}/`, ''),
   };
 }
 
@@ -82,7 +82,6 @@ test('prints the plan and the verdict, and outlasts a manager without a leader',
       "code": 0,
       "err": "waiting for the daemon to answer again
     web: ready
-    the deploy took ...
     ",
       "out": "Plan for shop on the cluster production:
     ~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
@@ -202,11 +201,11 @@ test('a rolled-back release exits with 3 and shows the log', async () => {
     {
       "code": 3,
       "err": "web: ready
-    migrate, task t1: task: non-zero exit (1)
+    migrate, task t1: its log ends with
       | no such table
       | \\u001b[2J
-    the deploy took ...
-    release 2 of shop was rolled back (data is not): migrate exited with 1
+    release 2 of shop was rolled back: migrate exited with 1
+    the rollback has not undone what this release wrote to volumes or databases
     ",
       "out": "Plan for shop on the cluster production:
     ~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
@@ -303,7 +302,7 @@ test('a refusal has all questions, and the whole command that answers them', asy
 });
 
 test.for([
-  ['rolled-back', 0, 'was rolled back (data is not): root stopped it'],
+  ['rolled-back', 0, 'was rolled back: root stopped it'],
   ['failed', 1, 'stays in place for inspection: root stopped it'],
   ['rollback-failed', 4, 'could not be rolled back'],
 ])('`stack rollback` stops a release, which ends as %s', async ([state, exitCode, text]) => {
@@ -378,13 +377,11 @@ test('large data is imported on the planned node before the release, and only on
 test('ends with the hosts that lack a certificate, and still succeeds', async () => {
   const Certificates = [{ Host: 'a.test', Source: 'auto', State: 'pending', Error: 'no CA' }];
   daemon.answer('GET /shoal/routes', { json: [{ Service: 'shop_web', Certificates }] });
-  const err = expect.stringMatching(
-    /no valid certificate for a.test.*no CA\nthe deploy took ...\n$/,
-  );
+  const err = expect.stringMatching(/no valid certificate for a.test.*no CA\n$/);
   expect(await deploy('')).toMatchObject({ code: 0, err });
 });
 
-test('only a terminal gets live lines, URLs, and a count in place of known notes', async () => {
+test('known notes are only counted, and only a terminal gets live lines and URLs', async () => {
   await deploy('    cpu_shares: 5\n');
   const { NoteDigests } = daemon.seen(releaseRoute)[0].body;
   const route = (Service) => ({ Service, URLs: [`http://${Service}.test/`], Certificates: [] });
@@ -394,7 +391,9 @@ test('only a terminal gets live lines, URLs, and a count in place of known notes
     })
     .answer('GET /shoal/routes', { json: [route('shop_web'), route('other_web')] });
   const piped = await deploy('    pull_policy: never\n    cpu_shares: 5\n');
-  expect(piped.out).toMatch(/cpu_shares[^]*4.2 s\n$/);
+  expect(piped.out).toMatch(/pull_policy.*\s+1 note as in the last.*\n.*4.2 s\n$/);
+  const verbose = await deploy('    pull_policy: never\n    cpu_shares: 5\n', '--verbose');
+  expect(verbose.out).toContain('cpu_shares');
   const env = {
     PATH: '/usr/bin:/bin',
     SHOAL_HOST: daemon.host,
@@ -404,7 +403,7 @@ test('only a terminal gets live lines, URLs, and a count in place of known notes
   const line = `${launcher} deploy shop -f ${daemon.folder}/compose.yaml`;
   const { stdout } = await runCommand(['script', '-qec', line, '/dev/null'], env);
   expect(stdout).toMatch(
-    /pull_policy.*\s+1 note as in the last[^]*4.2 s\s+http:..shop_web.test.\s+the deploy took .*\s*$/,
+    /pull_policy.*\s+1 note as in the last[^]*4.2 s\s+http:..shop_web.test.\s*$/,
   );
   expect(stdout).toContain('web: ready\u001b[K');
   expect(stdout).not.toContain('cpu_shares');

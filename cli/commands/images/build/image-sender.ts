@@ -77,9 +77,8 @@ export class ImageSender implements AsyncDisposable {
   show(): Disposable {
     return liveLines(this.#context, () => {
       const busy = [...this.#progress.values()].filter(({ activity }) => activity !== '');
-      return busy.map(
-        ({ tag, activity }) => `  ${this.#progress.size > 1 ? `${tag}: ` : ''}${activity}`,
-      );
+      const isNamed = this.#progress.size > 1 || this.#context.isBrief;
+      return busy.map(({ tag, activity }) => `  ${isNamed ? `${tag}: ` : ''}${activity}`);
     });
   }
 

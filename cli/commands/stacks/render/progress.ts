@@ -5,6 +5,7 @@ import { clip } from '../../service/render/progress-screen.ts';
 const urgency: readonly ServiceProgress['State'][] = ['waiting', 'starting', 'restoring', 'failed'];
 
 export function progressLine({ Name, State, Message }: ServiceProgress): string {
+  if (State === 'waiting' && Message) return `${Name}: ${Message}`;
   return `${Name}: ${State}${Message ? ` (${Message})` : ''}`;
 }
 

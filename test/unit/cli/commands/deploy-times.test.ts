@@ -90,7 +90,11 @@ describe('a deploy to a cluster', () => {
       sha256: (bytes) => hash('sha256', bytes),
     };
     const startMs = rig.cluster.nowMs;
-    const error = await runDeploy(context, { flags, host, disk, docker: {} }, signal).then(
+    const error = await runDeploy(
+      context,
+      { flags: { verbose: true, ...flags }, host, disk, docker: {} },
+      signal,
+    ).then(
       () => undefined,
       (thrown: unknown) => thrown,
     );
@@ -103,6 +107,14 @@ describe('a deploy to a cluster', () => {
     const { out, phases } = await deploy(new StacksRig(), 'shell:1');
     expect(out).toMatch(/release 1 of shop succeeded in \S+ s\n$/);
     expect(phases).toEqual(['plan', 'start', 'other']);
+  });
+
+  test('without --verbose prints the plan, each service once, and the verdict', async () => {
+    const { out, err } = await deploy(new StacksRig(), 'shell:1', { verbose: false });
+    expect(out).toMatch(
+      /^\+ web .*\n\+ network .*\nrelease 1 of shop succeeded.*\n$/,
+    );
+    expect(err).toBe('web: ready\n');
   });
 
   test('with --detach has no start, and with --json the same verdict', async () => {

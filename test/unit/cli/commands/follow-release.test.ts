@@ -109,7 +109,7 @@ test.for<[object, RegExp]>([
   expect(errors).toMatch(text);
 });
 
-test('without a terminal, amounts are printed every 5 s', async () => {
+test('with --verbose and no terminal, amounts are printed every 5 s', async () => {
   const errors = [];
   let s = 0;
   const call = async (request) => {
@@ -132,7 +132,7 @@ test('without a terminal, amounts are printed every 5 s', async () => {
   await followRelease(
     context,
     { plan: { Stack: 'shop' }, number: 2 },
-    {},
+    { verbose: true },
     new AbortController().signal,
   );
   expect(errors).toEqual([
@@ -159,9 +159,77 @@ test.each([
     err: (text) => lines.push(text),
   };
   const started = { plan: { Stack: 'shop' }, number: 3, isRollbackWanted: wanted };
+  const message = expect.stringContaining(`after the rollback, ${SiteFailure}: see`);
   await expect(
     followRelease(context, started, { json: true }, new AbortController().signal),
-  ).rejects.toMatchObject({ exitCode });
+  ).rejects.toMatchObject({ exitCode, message });
   expect(JSON.parse(lines.at(-1))).toMatchObject({ Outcome, SiteFailure });
-  expect(lines.join('')).toContain(`after the rollback, ${SiteFailure}: see`);
+});
+
+/** Polls once a second. Returns all that is printed, with the error that ends the command. */
+async function printed(statusAt: (seconds: number) => object, flags = {}, plan = {}) {
+  let seconds = 0;
+  let text = '';
+  const context = {
+    api: { call: async () => ({ StartedAt: '', Services: [], ...statusAt(seconds) }) },
+    clock: { nowMs: () => seconds * 1000, sleep: async () => void (seconds += 1) },
+    openScreen: () => undefined,
+    out: (line) => (text += line),
+    err: (line) => (text += line),
+  };
+  const started = { plan: { Stack: 'shop', ...plan }, number: 2 };
+  await followRelease(context, started, flags, new AbortController().signal).catch(
+    (error) => (text += `${error.message}\n`),
+  );
+  return text.trimEnd().split('\n');
+}
+
+test('without a terminal, a service gets a line when it is slow and when it is ready', async () => {
+  const one = (Name, State, Message = '') => ({ Name, Changed: true, State, Message });
+  const lines = await printed((s) => ({
+    State: s < 50 ? 'running' : 'succeeded',
+    Services: [
+      s < 8 ? one('migrate', 'starting', `step ${s}`) : one('migrate', 'done'),
+      s < 8
+        ? one('web', 'waiting', 'waits for migrate to complete')
+        : one('web', ...(s < 48 ? ['starting', 'its health check has not passed'] : ['ready'])),
+    ],
+  }));
+  expect(lines).toEqual([
+    'migrate: done',
+    'web: starting (its health check has not passed)',
+    'web: ready',
+    'release 2 of shop succeeded in 0.0 s',
+  ]);
+});
+
+test('a checkpoint is named again only with --verbose, or if it is not as planned', async () => {
+  const Checkpoint = { State: 'planned', Volumes: [{ Name: 'data' }], Omitted: [] };
+  const about = async (outcome, flags?) => {
+    const status = (s) => ({
+      State: s < 2 ? 'running' : 'succeeded',
+      Checkpoint: { ...Checkpoint, ...outcome },
+    });
+    return (await printed(status, flags, { Checkpoint })).slice(0, -1);
+  };
+  expect(await about({ State: 'kept' })).toEqual([]);
+  expect(await about({ State: 'kept' }, { verbose: true })).toEqual([
+    'checkpoint of data taken: 0B, paused for 0.0 s',
+  ]);
+  expect(await about({ State: 'skipped', Reason: 'slow' })).toEqual(['no checkpoint: slow']);
+});
+
+test('the verdict of a failure has the cause first, and JSON has all of it', async () => {
+  const Cause = 'the rollback keeps the password of a.test; web failed: it exited; with code 1';
+  const Checkpoint = { State: 'kept', Volumes: [], Omitted: [] };
+  const Failure = { Service: 'web', Cause, TaskIDs: [] };
+  const status = () => ({ State: 'rolled-back', Failure, Checkpoint, DataAdvice: 'run this' });
+  expect(await printed(status, {}, { Checkpoint })).toEqual([
+    'release 2 of shop was rolled back: web failed: it exited; with code 1',
+    'the rollback keeps the password of a.test',
+    'the rollback has not undone what this release wrote to volumes or databases',
+    'run this',
+  ]);
+  const [json] = await printed(status, { json: true }, { Checkpoint });
+  expect(JSON.parse(json).Message).toBe(`release 2 of shop was rolled back: ${Cause}`);
 });
