@@ -60,12 +60,27 @@ export function problemHealth({ Severity, Maintenance }: Problem): Health {
   return { tone: Severity === 'critical' ? 'bad' : 'warn', label: capitalize(Severity) };
 }
 
+/** The kinds whose names use Shoal's own terms. */
+const plainKinds: Partial<Record<Problem['Kind'], string>> = {
+  'volume-home-unavailable': 'volume on an unavailable node',
+  'volume-needs-adoption': 'volume copy not chosen',
+  'volume-writes-held': 'volume writes paused',
+  'node-disputed': 'node claimed by two machines',
+  'group-split': 'linked services on different nodes',
+  'global-service-empty': 'global service without a node',
+  'job-undone': 'job undone by a restore',
+};
+
+export function kindWords({ Kind }: Problem): string {
+  return plainKinds[Kind] ?? Kind.replaceAll('-', ' ');
+}
+
 /** The kind of the service's problem, or else what the service is doing. */
 export function serviceHealth(service: ShownService): Health {
   const { Running, IsStopped, problem } = service;
   if (problem?.Maintenance) return problemHealth(problem);
   if (problem !== undefined) {
-    const words = problem.Kind.replace(/^(?:service|job)-/, '').replaceAll('-', ' ');
+    const words = kindWords(problem).replace(/^(?:service|job) /, '');
     return { ...problemHealth(problem), label: capitalize(words) };
   }
   if (IsStopped !== true) return activityOf(service);

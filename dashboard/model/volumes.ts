@@ -9,7 +9,7 @@ import {
 } from '../../proto/http/volumes.ts';
 import type { Live } from '../api/use-live.ts';
 import { bytes } from './format.ts';
-import { type Health, problemHealth } from './health.ts';
+import { type Health, kindWords, problemHealth } from './health.ts';
 
 const namedCopies = 4;
 const homeNotes = {
@@ -54,7 +54,7 @@ export function volumeHealth(volume: ClusterVolume, problem: Problem | undefined
       label: volume.Operation.Awaits ? 'waiting' : operationVerbs[operationName(volume.Operation)],
     };
   if (problem !== undefined) {
-    const words = problem.Kind.replace(/^volume-/, '').replaceAll('-', ' ');
+    const words = kindWords(problem).replace(/^volume /, '');
     return { ...problemHealth(problem), label: capitalize(words) };
   }
   return volume.Services.length > 0

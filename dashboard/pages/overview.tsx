@@ -19,7 +19,14 @@ import { TimelineCard } from '../components/timeline-card.tsx';
 import { useFirst } from '../components/use-first.tsx';
 import { type Cluster, imageOf } from '../model/cluster.ts';
 import { count, number, sum } from '../model/format.ts';
-import { isDone, isJob, problemHealth, runningText, serviceHealth } from '../model/health.ts';
+import {
+  isDone,
+  isJob,
+  kindWords,
+  problemHealth,
+  runningText,
+  serviceHealth,
+} from '../model/health.ts';
 import { problemHref } from '../model/problems.ts';
 import { hrefOf } from '../model/route.ts';
 import { countCauses, effectLines, groupProblems } from '../../proto/http/problem-groups.ts';
@@ -117,7 +124,7 @@ function Problems({
             <div>
               <a href={problemHref(problem)}>{problem.Subject.Name || 'Cluster'}</a>{' '}
               <span class="muted">
-                {problem.Kind.replaceAll('-', ' ')} · began <TimeAgo time={problem.Since} />
+                {kindWords(problem)} · began <TimeAgo time={problem.Since} />
               </span>
               <div>{problem.Cause}</div>
               <div class="detail">{capitalize(problem.Remedy)}</div>

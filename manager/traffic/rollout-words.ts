@@ -4,6 +4,9 @@ export function percentText(share: number): string {
   return `${Number((share * 100).toPrecision(3))}%`;
 }
 
+/** Introduces a tally that follows the figures of the new tasks. */
+export const totalText = 'old and new tasks together';
+
 /** Such as `410 requests served, 2 failed`. It is empty without a request. */
 export function tallyText(tally: RequestTally | undefined): string {
   if (tally === undefined) return '';

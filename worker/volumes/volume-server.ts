@@ -130,10 +130,15 @@ export class VolumeServer implements NodeVolumesServer {
     // The leader has an outdated inventory if it asks for a record that is there.
     if ((await unmarked()) === undefined) copies.refresh();
     else
-      await copies.hold(name, { activity: 'marking', preempt: false }, signal, async () => {
-        const volume = await unmarked();
-        if (volume !== undefined) await copies.host.writeRecord(volume, liveRecord(home), signal);
-      });
+      await copies.hold(
+        name,
+        { activity: 'recording which node has the data', preempt: false },
+        signal,
+        async () => {
+          const volume = await unmarked();
+          if (volume !== undefined) await copies.host.writeRecord(volume, liveRecord(home), signal);
+        },
+      );
     return newMarkVolumeResponse({});
   }
 

@@ -47,7 +47,7 @@ export async function runJobRun(
   const input = { id: ref, query: { replace: flags.replace } };
   const started = await callRoute(context, 'POST /shoal/jobs/:id/run', input, signal);
   const iteration = started.Iteration;
-  if (flags.json !== true) context.out(`${printable(ref)}: run ${String(iteration)} started\n`);
+  if (flags.json !== true) context.out(`${printable(ref)}: a run has started\n`);
   await waitForService(context, started.ID, { flags, iteration }, signal);
 }
 

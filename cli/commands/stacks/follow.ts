@@ -1,14 +1,8 @@
 import { shortId } from '../../../common/pure/ids.ts';
 import { concatBytes } from '../../../common/pure/text/bytes.ts';
 import { healthNoteOf, withHealthNote } from '../../../common/pure/docker/health-note.ts';
-import { parseRfc3339 } from '../../../common/pure/time/rfc3339.ts';
-import type {
-  ReleaseStateName,
-  ReleaseStatus,
-  StackPlan,
-  UpgradeReport,
-} from '../../../proto/http/stacks.ts';
-import { printable, printableLog } from '../../render/text.ts';
+import type { ReleaseStatus, StackPlan, UpgradeReport } from '../../../proto/http/stacks.ts';
+import { printable, printableLines, printableLog } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import type { Phase } from '../phase-timer.ts';
@@ -19,8 +13,7 @@ import { type Observation, waitFor } from '../waiter.ts';
 import { checkpointText } from './render/checkpoints.ts';
 import { progressNotes } from './progress-notes.ts';
 import { releaseScreen } from './render/progress.ts';
-import { causeAndNotes } from '../../../common/pure/stacks/release-cause.ts';
-import { changedNothing } from '../../../common/pure/stacks/unchanged-cause.ts';
+import { type Verdict, verdictOf, verdictText } from './verdict.ts';
 import { printEveryMs } from '../live-lines.ts';
 
 const pollMs = 100;
@@ -29,7 +22,6 @@ const silenceMs = 5000;
 const routesLine = "all services are up; waiting until the stack's routes serve requests";
 const unchangedLine =
   'the release waits for unchanged services too: fix what "shoal status" names, or it fails at its timeout, which can undo its changes';
-const dataLine = 'the rollback has not undone what this release wrote to volumes or databases';
 /** The status of a task that says no more than the release's cause. */
 const plainStatus = /^(started|finished|failed)?(: )?(task: non-zero exit \(\d+\))?$/;
 const redrawMs = 1000;
@@ -50,11 +42,6 @@ type Started = ({ readonly plan: StackPlan } | { readonly stack: string }) & {
   readonly isRollbackWanted?: boolean;
 };
 
-const failureCodes: Partial<Record<ReleaseStateName, number>> = {
-  'rolled-back': exitCodes.rolledBack,
-  'rollback-failed': exitCodes.stoppedHalfway,
-};
-
 /**
  * Unless detached, prints a release's progress until it has ended, and then its verdict.
  * @returns the release's services; none unless it was followed
@@ -69,40 +56,22 @@ export async function followRelease(
   const context = { ...given, isBrief: flags.verbose !== true };
   const [Stack, plan] = 'plan' in known ? [known.plan.Stack, known.plan] : [known.stack];
   let Checkpoint = plan?.Checkpoint;
-  /** The verdict with all of the stored cause. */
-  let whole: string | undefined;
-  /** The lines below the verdict of a failure, and above any other. */
-  const notes: string[] = [];
-  const conclude = (
-    Outcome: string,
-    Message: string,
-    exitCode: number = exitCodes.ok,
-    SiteFailure?: string,
-  ): void => {
+  const conclude = ({ Outcome, Message, SiteFailure, ...shown }: Verdict): void => {
+    const { lines = [Message], exitCode = exitCodes.ok } = shown;
     // A deploy that has neither built nor changed anything has no time to account for.
     if (number !== undefined || context.timer?.has('build')) context.timer?.enter('other');
-    const verdict = {
-      Stack,
-      Release: number,
-      Outcome,
-      Message: whole ?? Message,
-      Checkpoint,
-      Plan: plan,
-    };
+    const verdict = { Stack, Release: number, Outcome, Message, Checkpoint, Plan: plan };
     if (flags.json === true) context.out(`${JSON.stringify({ ...verdict, SiteFailure })}\n`);
-    const below = notes.map((line) => printable(line));
-    if (exitCode !== exitCodes.ok)
-      throw new CliError([printable(Message), ...below].join('\n'), exitCode);
-    for (const line of below) context.err(`${line}\n`);
-    if (flags.json !== true) context.out(`${printable(Message)}\n`);
+    if (exitCode !== exitCodes.ok) throw new CliError(printableLines(lines).trimEnd(), exitCode);
+    for (const note of lines.slice(1)) context.err(`${printable(note)}\n`);
+    if (flags.json !== true) context.out(printableLines(lines.slice(0, 1)));
   };
   if (number === undefined) {
-    conclude('unchanged', unchangedText(Stack, plan?.Warnings));
+    conclude({ Outcome: 'unchanged', Message: unchangedText(Stack, plan?.Warnings) });
     return [];
   }
-  const release = `release ${number} of ${Stack}`;
   if (flags.detach === true) {
-    conclude('started', `${release} has started`);
+    conclude({ Outcome: 'started', Message: `release ${number} of ${Stack} has started` });
     context.err(`${followAdvice(Stack)}\n`);
     return [];
   }
@@ -110,19 +79,12 @@ export async function followRelease(
   for (const { Warning } of status.Services)
     if (Warning !== undefined) context.err(`Warning: ${printable(Warning)}\n`);
   for (const one of status.Upgrades ?? []) context.err(`${printable(upgradeText(one))}\n`);
-  const { SiteFailure } = status;
   if (Checkpoint?.State !== 'skipped') ({ Checkpoint } = status);
   // The plan has announced a checkpoint that was taken, and `awaitEnd` has named a skipped one.
   const isAsPlanned = context.isBrief && plan?.Checkpoint && !plan.Checkpoint.Reason;
   const isSaid =
     status.Checkpoint?.State === 'skipped' || (isAsPlanned && Checkpoint?.State === 'kept');
   if (Checkpoint && !isSaid) context.err(`${printable(checkpointText(Checkpoint))}\n`);
-  const [cause, ...kept] = causeAndNotes(status.Failure);
-  notes.push(...kept);
-  if (status.State === 'rolled-back' && !changedNothing(cause)) notes.push(dataLine);
-  // The advice says how to bring back a volume that has moved since.
-  const isUndoable = Checkpoint?.State === 'kept' || Checkpoint?.State === 'incomplete';
-  if (status.Failure && isUndoable && status.DataAdvice) notes.push(status.DataAdvice);
   if (status.DataReplaced)
     context.err(
       `${printable(`to read the replaced data, run "shoal deploy ${Stack}-old --data-from ${Stack} --at ${status.DataReplaced}"`)}\n`,
@@ -131,21 +93,7 @@ export async function followRelease(
     context.err(
       `to bring back the replaced data, run "shoal stack rollback ${printable(Stack)} --data --undo"\n`,
     );
-  const isAsWanted = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
-  const siteText = `after the rollback, ${SiteFailure}: see "shoal stack logs ${Stack}"`;
-  if (isAsWanted && SiteFailure) {
-    conclude(
-      'site-failing',
-      `${release} has ended, but ${siteText}`,
-      exitCodes.failed,
-      SiteFailure,
-    );
-  } else {
-    if (SiteFailure) notes.push(siteText);
-    whole = `${release} ${verdictText(status)}`;
-    const exitCode = isAsWanted ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
-    conclude(status.State, `${release} ${verdictText(status, cause)}`, exitCode, SiteFailure);
-  }
+  conclude(verdictOf(Stack, { ...status, Number: number, Checkpoint }, isRollbackWanted));
   return status.Services;
 }
 
@@ -175,20 +123,6 @@ function unchangedText(stack: string, warnings: StackPlan['Warnings'] = []): str
   );
   const rest = `, but some keys of ${[...names].join(', ')} have no effect: see the warnings above`;
   return `${stack} is up to date${names.size > 0 ? rest : ''}`;
-}
-
-function verdictText(
-  { State, StartedAt, EndedAt, Traffic, Failure, RollbackFailure }: ReleaseStatus,
-  given: string | undefined = Failure?.Cause,
-): string {
-  const ms = (parseRfc3339(EndedAt ?? '') ?? 0) - (parseRfc3339(StartedAt) ?? 0);
-  const time = `${(Math.max(0, ms) / 1000).toFixed(1)} s`;
-  if (State === 'succeeded') return `succeeded in ${time}${Traffic ? `: ${Traffic}` : ''}`;
-  const cause = given?.replace(/\.$/, '');
-  if (State === 'rolled-back') return `was rolled back: ${cause}`;
-  if (State === 'failed')
-    return `failed${changedNothing(cause) || Failure?.Removed ? '' : ', and stays in place for inspection'}: ${cause}`;
-  return `could not be rolled back: ${RollbackFailure?.Cause}. It had failed: ${cause}`;
 }
 
 /** Waits for the schedule's release that is in a plan's way. False if there is none. */

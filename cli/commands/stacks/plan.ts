@@ -1,7 +1,7 @@
 import type { PlanQuestion, StackPlan } from '../../../proto/http/stacks.ts';
 import { noteText } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
-import { askQuestions, questionLine, type ConsentFlags } from './questions.ts';
+import { acceptedIds, askQuestions, questionLine, type ConsentFlags } from './questions.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import type { FollowFlags } from './follow.ts';
@@ -73,5 +73,5 @@ export async function acceptPlan(
     return undefined;
   }
   await askQuestions(context, questions, flags, signal);
-  return [...new Set([...plan.Questions.map(({ ID }) => ID), ...(flags.accept ?? [])])];
+  return [...new Set([...plan.Questions.map(({ ID }) => ID), ...acceptedIds(flags)])];
 }

@@ -11,8 +11,18 @@ export interface ConsentFlags {
   readonly accept?: readonly string[] | undefined;
 }
 
+/** Puts a colon before an id's absolute path, as `compose cp` does: `mount/db//data` is shown as `mount/db:/data`. */
+function shownId(id: string): string {
+  return id.replace(/^([a-z-]+(?:\/[\w.-]+)?)\/(?=\/)/, '$1:');
+}
+
+/** The ids of `--accept` as the API has them. The flag takes both forms. */
+export function acceptedIds({ accept = [] }: ConsentFlags): readonly string[] {
+  return accept.map((id) => id.replace(/^([a-z-]+(?:\/[\w.-]+)?):(?=\/)/, '$1/'));
+}
+
 export function questionLine({ ID, Text }: PlanQuestion): string {
-  return `${Text} [--accept ${shellQuote(ID)}]`;
+  return `${Text} [--accept ${shellQuote(shownId(ID))}]`;
 }
 
 /**
@@ -27,10 +37,11 @@ export async function askQuestions(
 ): Promise<void> {
   context.err(questions.map((one) => `${printable(questionLine(one))}\n`).join(''));
   const open = openQuestions(questions, flags);
-  const { accept = [] } = flags;
   if (open.length === 0) return;
-  for (const id of accept.filter((one) => !questions.some(({ ID }) => ID === one)))
-    context.err(`--accept ${printable(shellQuote(id))} matches no question of this plan\n`);
+  for (const id of acceptedIds(flags).filter((one) => !questions.some(({ ID }) => ID === one)))
+    context.err(
+      `--accept ${printable(shellQuote(shownId(id)))} matches no question of this plan\n`,
+    );
   if (!context.terminal.isInteractive())
     throw new CliError(
       `nothing was changed. If you are sure, run: ${commandWith(context, answeringFlags(open))}`,
@@ -41,10 +52,11 @@ export async function askQuestions(
 /** The questions that the flags do not answer. */
 export function openQuestions(
   questions: readonly PlanQuestion[],
-  { yes, accept = [] }: ConsentFlags,
+  flags: ConsentFlags,
 ): readonly PlanQuestion[] {
+  const accept = acceptedIds(flags);
   return questions.filter(
-    ({ ID, Consent }) => !accept.includes(ID) && (yes !== true || Consent !== undefined),
+    ({ ID, Consent }) => !accept.includes(ID) && (flags.yes !== true || Consent !== undefined),
   );
 }
 
@@ -52,5 +64,5 @@ export function openQuestions(
 export function answeringFlags(questions: readonly PlanQuestion[]): readonly string[] {
   const ids = new Set(questions.filter(({ Consent }) => Consent).map(({ ID }) => ID));
   const yes = questions.some(({ Consent }) => !Consent) ? ['--yes'] : [];
-  return [...yes, ...[...ids].flatMap((id) => ['--accept', id])];
+  return [...yes, ...[...ids].flatMap((id) => ['--accept', shownId(id)])];
 }

@@ -80,8 +80,12 @@ export async function runStackRollback(
   );
   const data = plan.Data
     ? `the data returns to before release ${plan.Data.Before} (${humanAgo(parseRfc3339(plan.Data.Time) ?? 0, context.clock.wallMs())})`
-    : 'data is not rolled back';
-  const text = `${renderPlan(plan, 'it keeps its current version')}! ${data}, and no job runs\n`;
+    : 'volumes and databases keep their current data';
+  const hasJobs = plan.Services.some(
+    ({ Job, Action }) => Job && Action !== 'remove' && Action !== 'orphan',
+  );
+  const jobs = hasJobs ? ', and migrations or other jobs do not run again' : '';
+  const text = `${renderPlan(plan, 'it keeps its current version')}! ${data}${jobs}\n`;
   await printPlan(context, { json: plan, text, flags }, signal);
   const Answers = await acceptPlan(context, { plan, flags }, signal);
   if (Answers === undefined) return;

@@ -34,7 +34,9 @@ function noteLifecycle(
 ): void {
   if (pre_stop?.length) place.at('pre_stop').changed('it also runs before an update');
   if (hasPeers && (deploy.replicas ?? scale ?? 1) > 1 && deploy.endpoint_mode === undefined)
-    place.changed('its name has one load-balanced address; tasks.NAME lists the replicas');
+    place.changed(
+      'other services reach all its replicas at one address; a program that needs the address of each one must look up tasks.NAME',
+    );
 }
 
 /** Compose mounts the file itself. That matters for a script, and for a key that a program wants private. */

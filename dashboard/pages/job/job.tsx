@@ -74,7 +74,7 @@ export function JobPage({ cluster, service }: JobProps): VNode {
                     <button
                       type="button"
                       class="small"
-                      aria-label={`Log of run ${run.Iteration}`}
+                      aria-label={`Log of run started at ${run.StartedAt}`}
                       aria-pressed={run === shown}
                       onClick={() => (chosen.value = run.Iteration)}
                     >
@@ -105,7 +105,7 @@ function Run({ run, tasks }: { readonly run: JobRunInfo; readonly tasks: readonl
   const error = tasks.find(({ Status }) => Status.Err !== undefined)?.Status.Err;
   return (
     <div>
-      <strong>Run {run.Iteration}</strong> <Badge health={runHealth(run)} />
+      <Badge health={runHealth(run)} />
       <div class="detail">
         Started {triggers[run.Trigger]} {run.StartedAt && <TimeAgo time={run.StartedAt} />}
         {duration && ` · took ${duration}`}

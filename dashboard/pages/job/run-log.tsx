@@ -42,7 +42,7 @@ export function RunLogCard({ cluster, run, tasks }: RunLogProps): VNode {
     </select>
   );
   return (
-    <Card title={`Log of run ${run.Iteration}`} aside={aside}>
+    <Card title="Log of the selected run" aside={aside}>
       {task ? (
         <TaskLog key={task.ID} task={task} />
       ) : (

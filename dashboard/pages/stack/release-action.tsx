@@ -64,7 +64,7 @@ function Plan({ path, request }: ReleaseCall): VNode {
         <div key={Name}>
           <strong>{Name}</strong> <span class="tag">{action}</span>{' '}
           {Downtime === 'brief' && <span class="tag">brief downtime</span>}
-          <div class="detail">{Changes.join(', ')}</div>
+          <div class="detail">{Changes.join('; ')}</div>
         </div>
       ))}
       {plan.Checkpoint && <Checkpoint checkpoint={plan.Checkpoint} />}

@@ -17,7 +17,7 @@ export function Rollback({ name, to }: RollbackProps): VNode {
       path={`/shoal/stacks/${encodeURIComponent(name)}/rollback`}
       request={{ To: to }}
     >
-      Data is not rolled back, and no job runs.
+      Volumes and databases keep their current data, and migrations or other jobs do not run again.
     </ReleaseAction>
   );
 }

@@ -51,7 +51,7 @@ export function runJobChange(service: ServiceRow, replace: boolean): Change<numb
   if (active.length >= (overlap === 'allow' ? limits.jobRunsActive : 1)) {
     throw new ShoalError(
       'conflict',
-      `run ${active[0]?.iteration ?? 0} of job ${spec.name} is still active: wait for it, or use --replace`,
+      `a run of job ${spec.name} is still active: wait for it, or use --replace`,
     );
   }
   const job = withNewRun(before, { trigger: JobTrigger.byUser });

@@ -5,7 +5,7 @@ import {
   type ServiceLifecycle,
 } from '../../../proto/gen/objects.ts';
 import type { ServiceRow } from '../../store/rows.ts';
-import { tallyText } from '../../traffic/rollout-words.ts';
+import { tallyText, totalText } from '../../traffic/rollout-words.ts';
 
 /** True when the status is that of a rollback: started, paused or completed. */
 export function isRollback(status: ServiceLifecycle | undefined): boolean {
@@ -155,5 +155,6 @@ export function dueToTask(taskId: string): string {
 }
 
 function withTally(message: string, { traffic }: ServiceLifecycle): string {
-  return [message, tallyText(traffic?.tally)].filter(Boolean).join(': ');
+  const tally = tallyText(traffic?.tally);
+  return tally === '' ? message : `${message}${traffic?.fault ? `; ${totalText}` : ''}: ${tally}`;
 }

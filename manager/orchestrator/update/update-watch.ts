@@ -406,5 +406,5 @@ function worseForMs(windows: readonly Sides[], lastOld: Sample, limit: number): 
 function causeOf({ fresh, old }: Sides, limit: number): string {
   const failures = Math.round(fresh.failures);
   const attempts = Math.round(fresh.attempts);
-  return `the new tasks failed ${failures} of ${attempts} requests (${percentText(shareOf(fresh))}, old tasks ${percentText(shareOf(old))}, allowed difference ${percentText(limit)})`;
+  return `the new tasks failed ${failures} of ${attempts} requests (${percentText(shareOf(fresh))}, against ${percentText(shareOf(old))} for the old tasks; ${percentText(limit)} more is allowed)`;
 }

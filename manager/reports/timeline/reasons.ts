@@ -13,7 +13,8 @@ import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { codedSentences } from './codes.ts';
 import { isSameSpec } from '../../store/earlier-spec.ts';
-import { keyChanges, nodeChanges } from './spec-changes.ts';
+import { keyChanges } from './key-changes.ts';
+import { nodeChanges } from './spec-changes.ts';
 import { describeImpairment } from '../../lifecycle/node-health.ts';
 
 // The timeline stores ids and the names of facets, but no values. Facts that the store overwrites or deletes are therefore written into

@@ -7,6 +7,7 @@ import { isScheduled } from '../../specs/services/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { leftOut, type Sentence } from './codes.ts';
 import { writesServiceSpec, type History } from './history.ts';
+import { startChange, stopChange } from './label-changes.ts';
 import { resumes, unchanged } from './reasons.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
 import { isSameSpec } from '../../store/earlier-spec.ts';
@@ -81,6 +82,8 @@ function specSentence(
     };
   if (changes.join() === 'forced' && action === 'service update')
     return { code: 'service-restart', text: `${subject} was restarted${cause}` };
+  if (changes.join() === stopChange) return { code, text: `${subject} was stopped${cause}` };
+  if (changes.join() === startChange) return { code, text: `${subject} was started${cause}` };
   return { code, text: withDetails(clause + cause, changes) };
 }
 

@@ -1,6 +1,7 @@
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
-import { filesLabel } from '../../../common/pure/labels/labels.ts';
-import { shortList } from '../../../common/pure/text/phrases.ts';
+import { CronLabel, filesLabel } from '../../../common/pure/labels/labels.ts';
+import { routesOf } from '../../../common/pure/routes/service-routes.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import {
   nodeAvailabilityName,
   nodeRoleName,
@@ -11,8 +12,33 @@ import {
 import { imageOf } from '../../images/rules/image-fetch.ts';
 import { compareText } from '../../store/order.ts';
 import { replicasUnder } from '../../store/replicas.ts';
+import { keyChanges, type Pairs } from './key-changes.ts';
+import { isPlainLabel, labelChanges, routeText } from './label-changes.ts';
 
-type Pairs = Iterable<readonly [string, string]>;
+/** The keys of a Compose file for the fields that have another name there. Labels stand for the empty ones. */
+const composeKeys: Readonly<Record<string, string>> = {
+  env: 'environment',
+  labels: 'deploy.labels',
+  'container labels': 'labels',
+  mounts: 'volumes',
+  command: 'entrypoint',
+  args: 'command',
+  dir: 'working_dir',
+  groups: 'group_add',
+  openStdin: 'stdin_open',
+  hosts: 'extra_hosts',
+  capabilityAdd: 'cap_add',
+  capabilityDrop: 'cap_drop',
+  privileges: 'security_opt',
+  restartPolicy: 'restart',
+  logDriver: 'logging',
+  updateSettings: 'deploy.update_config',
+  rollbackSettings: 'deploy.rollback_config',
+  placementGroup: 'the services on its node',
+  hostOptions: '',
+  shares: '',
+  hooks: '',
+};
 
 /**
  * Summarises the difference between two service specs. Environment variables, labels, commands and
@@ -21,19 +47,44 @@ type Pairs = Iterable<readonly [string, string]>;
 export function serviceChanges(before: ServiceSpec, after: ServiceSpec): readonly string[] {
   const old = shownOf(before);
   const now = shownOf(after);
-  const oldNames = namedOf(before);
-  const names = namedOf(after);
+  const isInStack = after.labels.has(stackNamespaceLabel);
+  const oldNames = namedOf(before, isInStack);
+  const names = namedOf(after, isInStack);
   const oldRest = restOf(before);
   const rest = restOf(after);
-  return [
+  const wordOf = (field: string): string =>
+    (isInStack ? composeKeys[field] : undefined) ??
+    field.replaceAll(/[A-Z]/g, isInStack ? '_$&' : ' $&').toLowerCase();
+  const changes = [
     ...imageChange(before, after),
     ...Object.keys(now).flatMap((field) => valueChange(field, old[field], now[field])),
-    ...Object.keys(names).flatMap((field) => keyChanges(field, oldNames[field], names[field])),
+    ...Object.keys(names).flatMap((field) =>
+      keyChanges(wordOf(field), oldNames[field], names[field]),
+    ),
+    ...labelChanges(before, after, isInStack),
     ...Object.keys(rest)
-      .filter((field) => canonical(oldRest[field]) !== canonical(rest[field]))
-      .map((field) => `${field.replaceAll(/[A-Z]/g, ' $&').toLowerCase()} changed`),
+      .filter(
+        (field) => canonical(oldRest[field]) !== canonical(rest[field]) && wordOf(field) !== '',
+      )
+      .map((field) => `${wordOf(field)} changed`),
     ...(canonical(forceOf(before)) === canonical(forceOf(after)) ? [] : ['forced']),
   ];
+  return [...new Set(changes)];
+}
+
+/** Names what differs between two specs for which `serviceChanges` has no words. */
+export function derivedChange(before: ServiceSpec, after: ServiceSpec): string {
+  const partsOf = (spec: ServiceSpec): Readonly<Record<string, unknown>> => ({
+    'its registry login changes': spec.task?.container?.registryAuth,
+    "its image's platforms change": spec.task?.placement?.platforms,
+    'its route gets the current secrets and defaults': routesOf(spec),
+    'the rules for its volumes change': spec.volumes,
+  });
+  const old = partsOf(before);
+  const [text = 'Shoal updates its own record of the service'] =
+    Object.entries(partsOf(after)).find(([key, part]) => canonical(old[key]) !== canonical(part)) ??
+    [];
+  return text;
 }
 
 /** Summarises the difference between two node specs. */
@@ -46,14 +97,17 @@ export function nodeChanges(before: NodeSpec, after: NodeSpec): readonly string[
   ];
 }
 
-/** The image and the size of a new service. */
+/** The image, the size or schedule, and the routes of a new service. */
 export function serviceOutline(spec: ServiceSpec): readonly string[] {
   const mode = spec.mode?.mode;
-  const size =
-    mode?.kind === 'replicated'
-      ? `replicas ${replicasUnder(spec, undefined)}`
-      : `mode ${(mode?.kind ?? '').replace('Job', '-job')}`;
-  return [`image ${imageOf(spec).replace(/@.*/, '')}`, size];
+  const schedule = spec.labels.get(CronLabel.schedule);
+  return [
+    `image ${imageOf(spec).replace(/@.*/, '')}`,
+    mode?.kind === 'replicated' ? `replicas ${replicasUnder(spec, undefined)}` : [],
+    mode?.kind === 'global' || mode?.kind === 'globalJob' ? 'mode global' : [],
+    schedule === undefined ? [] : `schedule "${schedule}"`,
+    routesOf(spec).map(routeText),
+  ].flat();
 }
 
 /** Shows digests only if the names are the same. */
@@ -67,23 +121,6 @@ function imageChange(before: ServiceSpec, after: ServiceSpec): readonly string[]
 
 function valueChange(field: string, old = '', now = ''): readonly string[] {
   return old === now ? [] : [`${field} ${old} → ${now}`];
-}
-
-/** Lists keys as `+added`, `-removed` and `~changed`. */
-export function keyChanges(
-  field: string,
-  before: Pairs = [],
-  after: Pairs = [],
-): readonly string[] {
-  const old = new Map(before);
-  const now = new Map(after);
-  const keys = [
-    ...[...old.keys()].filter((key) => !now.has(key)).map((key) => `-${key}`),
-    ...[...now]
-      .filter(([key, value]) => old.get(key) !== value)
-      .map(([key]) => `${old.has(key) ? '~' : '+'}${key}`),
-  ];
-  return keys.length === 0 ? [] : [`${field} ${shortList(keys)}`];
 }
 
 /** The fields whose values are shown. */
@@ -102,14 +139,17 @@ function shownOf({ mode, task }: ServiceSpec): Readonly<Record<string, string>> 
 }
 
 /** The collections whose keys are shown. */
-function namedOf({ labels, task, endpoint }: ServiceSpec): Readonly<Record<string, Pairs>> {
+function namedOf(spec: ServiceSpec, isInStack: boolean): Readonly<Record<string, Pairs>> {
+  const { labels, task, endpoint } = spec;
+  const plain = (all: Pairs = []): Pairs =>
+    [...all].filter(([key]) => key !== filesLabel && isPlainLabel(key, spec, isInStack));
   const { env = [], secrets = [], configs = [], mounts = [], trees = [] } = task?.container ?? {};
   const by = <Item>(items: readonly Item[], keyOf: (item: Item) => string): Pairs =>
     items.map((item) => [keyOf(item), canonical(item)]);
   return {
     env: by(env, (entry) => entry.replace(/=.*/s, '')),
-    labels,
-    'container labels': [...(task?.container?.labels ?? [])].filter(([key]) => key !== filesLabel),
+    labels: plain(labels),
+    'container labels': plain(task?.container?.labels),
     files: by(trees, ({ target }) => target),
     constraints: by(task?.placement?.constraints ?? [], String),
     secrets: by(secrets, ({ name }) => name),

@@ -19,7 +19,11 @@ import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isSameSpec } from '../../store/earlier-spec.ts';
-import { serviceChanges, serviceOutline } from '../../reports/timeline/spec-changes.ts';
+import {
+  derivedChange,
+  serviceChanges,
+  serviceOutline,
+} from '../../reports/timeline/spec-changes.ts';
 import { admitService, type AdmissionParts } from '../../controlapi/services/admission.ts';
 import { scheduledJobWarning } from '../../../common/pure/labels/label-warnings.ts';
 import { modeName, removeServiceChange, serviceNamed } from '../../controlapi/services/service.ts';
@@ -199,7 +203,7 @@ function planUpdate(
     ...base,
     spec: change.spec,
     action: differs ? 'update' : 'restart',
-    changes: changes.length > 0 ? changes : ['other settings'],
+    changes: changes.length > 0 ? changes : [derivedChange(current.spec, plain.spec)],
     restarts,
     downtime,
     isReadinessUnknown,

@@ -22,7 +22,7 @@ export function jobSteps(cluster: Cluster): void {
     expect((await host.shoal('job', 'ls')).stdout).toMatch(/0 0 29 2 \* \(Asia\/Tokyo\) .* never/);
     expect(await host.shoal('job', 'run', 'greet')).toMatchObject({
       code: 0,
-      stdout: 'greet: run 0 started',
+      stdout: 'greet: a run has started',
     });
     const { stdout: task } = await host.shoal('job', 'history', '--format', '{{.Task}}', 'greet');
     expect(await host.mustDocker('service', 'logs', '--raw', task.trim())).toContain('hello');

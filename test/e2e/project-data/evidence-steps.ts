@@ -136,7 +136,7 @@ function bareSqliteStep(cluster: Cluster): void {
     await add20('bare');
     await expectRisk('keeps SQLite data in /data/app.db, outside every volume');
     await writeApp(cluster, 'bare', { ...app, environment: { VERSION: '2' } });
-    const accept = '--accept container/app//data/app.db';
+    const accept = '--accept container/app:/data/app.db';
     expect(await cluster.refusal('shoal deploy --yes', 'bare')).toContain(accept);
     expect(await cluster.refusal('shoal service update --force bare_app')).toContain('LOSE');
     expect(await cluster.refusal('shoal compose down', 'bare')).toContain('nothing was removed');

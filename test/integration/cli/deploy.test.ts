@@ -297,7 +297,7 @@ test('a refusal has all questions, and the whole command that answers them', asy
   const { err } = await deploy('', '--prune');
   for (const { Text } of Questions) expect(err).toContain(Text);
   expect(err).toMatch(
-    /run: shoal .*deploy.* --prune.* --yes --accept leave\/web\/rows --accept 'mount\/web\/\/my data'\n/,
+    /run: shoal .*deploy.* --prune.* --yes --accept leave\/web\/rows --accept 'mount\/web:\/my data'\n/,
   );
 });
 

@@ -60,9 +60,9 @@ test('ls shows schedules and last runs, and history each run with a task to look
     'backup|replicated job|0 3 * * * (UTC)|in 5 hours|3 hours ago|failed|2',
   ]);
   expect(cells((await shoal('job history backup')).out)).toEqual([
-    'RUN|TRIGGER|STATE|STARTED|DURATION|COMPLETED|TASK|ERROR',
-    '7|schedule|failed|3 hours ago|6 minutes|1|fourth|task: non-zero exit (3)',
-    '6|schedule|complete|27 hours ago|6 minutes|2|first',
+    'TRIGGER|STATE|STARTED|DURATION|COMPLETED|TASK|ERROR',
+    'schedule|failed|3 hours ago|6 minutes|1|fourth|task: non-zero exit (3)',
+    'schedule|complete|27 hours ago|6 minutes|2|first',
   ]);
 });
 
@@ -75,11 +75,11 @@ test('run waits for its own run, and fails with the error of the task', async ()
     }));
   expect(await shoal('job run --replace backup')).toEqual({
     code: 1,
-    out: 'backup: run 7 started\n',
+    out: 'backup: a run has started\n',
     err: [
       'task fourth: failed: task: non-zero exit (3)',
       'job progress: 1 out of 2 complete',
-      'run 7 of job backup failed: task: non-zero exit (3)\n',
+      'the run of job backup failed: task: non-zero exit (3)\n',
     ].join('\n'),
   });
   expect(daemon.seen('POST /shoal/jobs/backup/run')[0].query).toEqual({ replace: 'true' });

@@ -315,7 +315,7 @@ test("a stack's page follows its releases, and rolls back a running and a finish
   await follow(page, 'blog_api');
   await card('Tasks').getByText(`health check output (exit code 1): ${markup}`).waitFor();
   await follow(page, 'Stacks', 'blog');
-  await rollBack(card('Release 3'), 'Data is not rolled back');
+  await rollBack(card('Release 3'), 'keep their current data');
   await row(3).getByText('Rolled back', { exact: true }).waitFor();
 
   await rollBack(row(1), 'blog:2 → blog:1');

@@ -306,6 +306,6 @@ export class Downtime {
 function announces({ text }: Command, { container, stack, role }: Process): boolean {
   const name = container.name.split('.')[0].slice(stack.length + 1);
   // No plan knows that a `VOLUME` of the image will take over the data's path.
-  const words = role === 'db' ? '(?:down until|mounts -|image )' : 'down until';
+  const words = role === 'db' ? '(?:down until|volumes -|image )' : 'down until';
   return new RegExp(`^(?:\\S+ ${name} .*${words}|- ${name} )`, 'm').test(text);
 }

@@ -9,3 +9,8 @@ test.each([
   const Operation = { Kind: 'restore', Import, State: 'stopping' };
   expect(volumeHealth({ Operation }, undefined).label).toBe(label);
 });
+
+test('a volume whose node is down says so without the term "home"', () => {
+  const problem = { Kind: 'volume-home-unavailable', Severity: 'critical' };
+  expect(volumeHealth({}, problem).label).toBe('On an unavailable node');
+});

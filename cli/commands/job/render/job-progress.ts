@@ -36,6 +36,6 @@ export function runProgress(seen: RunObservation): {
   const cause = errors[0] === undefined ? '' : `: ${errors[0].error}`;
   const outcome =
     state === 'failed' ? `failed${cause}` : isLast ? 'was stopped' : 'was replaced by a newer run';
-  const message = `run ${String(iteration)} of job ${job.Name} ${outcome}`;
+  const message = `the run of job ${job.Name} ${outcome}`;
   return { lines, verdict: { kind: 'failed', message } };
 }

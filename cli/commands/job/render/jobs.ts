@@ -81,7 +81,13 @@ export function renderJobHistory(
     ];
   });
   const fields = ['Run', 'Trigger', 'State', 'Started', 'Duration', 'Completed', 'Task', 'Error'];
-  return renderList(fields, rows, format);
+  if (format !== undefined) return renderList(fields, rows, format);
+  // Docker counts runs from 0, and no command takes that number.
+  return renderList(
+    fields.slice(1),
+    rows.map((row) => row.slice(1)),
+    format,
+  );
 }
 
 /** The API calls a run `replaced` also after `job stop`. A real replacement starts within moments. */

@@ -106,7 +106,7 @@ function serviceText(stack: string, service: PlannedService): string {
     : downtimes[Downtime];
   const restarts = !Job && Action !== 'create' && Action !== 'unchanged';
   return [
-    `${Action}${Job ? ' job' : ''}${Changes.length > 0 ? `: ${Changes.join(', ')}` : ''}`,
+    `${Action}${Job ? ' job' : ''}${Changes.length > 0 ? `: ${Changes.join(Action === 'create' ? ', ' : '; ')}` : ''}`,
     rerunText(stack, service),
     Node ? `on ${Node}` : '',
     SharesNodeWith.length > 0 ? `shares a node with ${shortList(SharesNodeWith)}` : '',

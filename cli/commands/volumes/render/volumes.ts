@@ -108,7 +108,7 @@ export function operationProgress(volume: ClusterVolume): { step: string; bytes:
   if (Awaits) return { step: `waiting for ${Awaits}`, bytes: '' };
   const activities = volume.Copies.flatMap(({ Activity }) => Activity ?? []);
   const activity = activities.find(({ DoneBytes }) => DoneBytes > 0) ?? activities[0];
-  const tasks = volume.Operation?.State === 'stopping' ? ', tasks stop' : '';
+  const tasks = volume.Operation?.State === 'stopping' ? ', stopping its services' : '';
   const step = operationText(volume) + tasks + (activity?.Text ? `: ${activity.Text}` : '');
   return { step, bytes: withBytes('', activity?.DoneBytes ?? 0, activity?.TotalBytes ?? 0) };
 }

@@ -5,7 +5,7 @@ import {
   type ServiceLifecycle,
 } from '../../../../proto/gen/objects.ts';
 import { openCanary } from '../../../specs/services/open-canary.ts';
-import { tallyText } from '../../../traffic/rollout-words.ts';
+import { tallyText, totalText } from '../../../traffic/rollout-words.ts';
 import type { PartProgress } from './progress.ts';
 
 /** Sums the requests during the updates that the release has caused. */
@@ -24,7 +24,8 @@ export function withFinalTally(release: Release, all: readonly PartProgress[]): 
   );
   if (!failure || !tally || endedAtMs === 0 || tally.served + tally.failed + tally.unanswered === 0)
     return release;
-  return { ...release, failure: { ...failure, cause: `${failure.cause}; ${tallyText(tally)}` } };
+  const cause = `${failure.cause}; ${totalText}: ${tallyText(tally)}`;
+  return { ...release, failure: { ...failure, cause } };
 }
 
 function sumOf(tallies: readonly RequestTally[]): RequestTally | undefined {

@@ -63,7 +63,7 @@ export const names: Projects = {
       app: `ask web replicas-web-2; echo "addresses=$(nslookup -type=a web. | grep -c '^Address: ')"`,
     },
     shows: ['app addresses=3', 'app ask replicas-web-2=web'],
-    differences: [{ facts: /addresses/, plan: 'one load-balanced address' }],
+    differences: [{ facts: /addresses/, plan: 'all its replicas at one address' }],
   },
   'fixed-address': {
     services: {

@@ -179,7 +179,7 @@ async function printed(statusAt: (seconds: number) => object, flags = {}, plan =
   };
   const started = { plan: { Stack: 'shop', ...plan }, number: 2 };
   await followRelease(context, started, flags, new AbortController().signal).catch(
-    (error) => (text += `${error.message}\n`),
+    (error: unknown) => (text += `${error.message}\n`),
   );
   return text.trimEnd().split('\n');
 }

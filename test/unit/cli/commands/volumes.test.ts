@@ -234,7 +234,7 @@ test.each([
       'pg: moving to n2: copying, 1B of 20B',
       'pg: moving to n2: copying, 11B of 20B',
       'waiting for the daemon to answer again',
-      'pg: moving to n2, tasks stop',
+      'pg: moving to n2, stopping its services',
       '',
     ],
     message,
@@ -347,7 +347,7 @@ describe('node drain', () => {
         db.1 stops first (volume pg)
       n1: 1 volume
         pg (db) moves
-      volume pg: moving to n2, tasks stop
+      volume pg: moving to n2, stopping its services
       db.1: stopped, replacement pending (volume pg is being moved)
       volume pg: now on n2
       db.1: stopped, replacement running

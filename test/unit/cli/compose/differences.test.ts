@@ -11,7 +11,7 @@ test.for([
   [{ restart: undefined }, undefined],
   [{ pre_stop: [{ command: ['true'] }] }, 'before an update'],
   [{ volumes_from: ['db:ro'] }, 'read-only'],
-  [{ scale: 2 }, 'load-balanced'],
+  [{ scale: 2 }, 'at one address'],
   [{ scale: 2, deploy: { endpoint_mode: 'dnsrr' } }, undefined],
   [{ environment: { A: null, B: null } }, 'does not unset'],
   [{ secrets: [{ source: 'plain' }, { source: 'key', mode: 0o400 }] }, undefined],

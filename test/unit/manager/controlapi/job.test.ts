@@ -113,7 +113,7 @@ describe('a run on request', () => {
 
   test('is refused while a run is active, unless it replaces that', async () => {
     await rig.create(spec());
-    await expect(run()).rejects.toThrow('run 0 of job batch is still active');
+    await expect(run()).rejects.toThrow('a run of job batch is still active');
     await run(true);
     expect(await runs()).toMatchObject([
       { state: JobRunState.runReplaced },

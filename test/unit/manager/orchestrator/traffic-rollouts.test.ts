@@ -145,7 +145,9 @@ describe('an update', () => {
     expect(rig.running()).toEqual(Array(replicas).fill('web web:e0'));
     const { served, failed } = rig.seen;
     expect(rig.lifecycle.message).toMatch(/^rollback completed after the new tasks failed \d+ of/);
-    expect(rig.lifecycle.message).toContain(`: ${served} requests served, ${failed} failed`);
+    expect(rig.lifecycle.message).toContain(
+      `; old and new tasks together: ${served} requests served, ${failed} failed`,
+    );
   });
 
   test('that fails some requests pauses, and says why', async () => {

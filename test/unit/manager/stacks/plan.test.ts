@@ -36,7 +36,7 @@ describe('a plan', () => {
     expect(plan.Services).toMatchObject([
       {
         Action: 'update',
-        Changes: ['env ~PASSWORD'],
+        Changes: ['environment ~PASSWORD'],
         Node,
         SharesNodeWith: ['backup'],
         Downtime: 'brief',
@@ -44,7 +44,7 @@ describe('a plan', () => {
       { Action: 'unchanged', Node, SharesNodeWith: ['db'], Downtime: 'none' },
       {
         Action: 'update',
-        Changes: ['secrets ~shop_key', 'args changed'],
+        Changes: ['secrets ~shop_key', 'command changed'],
         Node: undefined,
         Downtime: 'none',
       },
@@ -265,7 +265,7 @@ it('shows the replicas that an autoscaled service starts with', async () => {
   const rig = new ReleasesRig();
   const { Plan } = await rig.deploy({ web: { labels } });
   expect([Plan.Services[0].Changes, rig.running().length]).toEqual([
-    ['image web:1', 'replicas 2'],
+    ['image web:1', 'replicas 2', 'the route a.example'],
     2,
   ]);
 });

@@ -36,7 +36,7 @@ test('the default is the last release that changed the service, and failed ones 
     Versions: ['1', '2', '4', 'previous', 'current'],
     From: '1',
     To: '2',
-    Summary: ['image web:1 → web:2', 'env -OLD, ~KEY'],
+    Summary: ['image web:1 → web:2', 'environment -OLD, ~KEY'],
     Fields: [
       { Field: 'Env.KEY', Before: 'hunter1', After: 'hunter=2' },
       { Field: 'Env.OLD', Before: 'gone' },
