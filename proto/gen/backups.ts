@@ -931,6 +931,11 @@ export interface InspectRepositoryJob {
   readonly remove: readonly string[];
   /** See `Inspection.later`. */
   readonly sinceMs: number;
+  /**
+   * Set if the repository holds a database's log. `expected` are then snapshots of this repository, the volume's. They are
+   * `missing` if a span of their chain is, and `incomplete` if the chain of the newest is broken in any way.
+   */
+  readonly bases: ResticRepository | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -943,6 +948,7 @@ export function newInspectRepositoryJob(fields: Partial<InspectRepositoryJob> = 
     known: fields.known,
     remove: fields.remove ?? noItems,
     sinceMs: fields.sinceMs ?? 0,
+    bases: fields.bases,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -969,10 +975,15 @@ export function writeInspectRepositoryJob(writer: Writer, value: InspectReposito
   }
   for (const item of value.remove) writer.string(34, item);
   if (value.sinceMs !== 0) writer.uint64(40, value.sinceMs, 'InspectRepositoryJob.sinceMs');
+  if (value.bases !== undefined) {
+    const mark = writer.begin(522);
+    writeResticRepository(writer, value.bases);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const inspectRepositoryJobFields: readonly number[] = [1, 2, 3, 4, 5];
+const inspectRepositoryJobFields: readonly number[] = [1, 2, 3, 4, 5, 65];
 
 export function readInspectRepositoryJob(reader: Reader): InspectRepositoryJob {
   const value: Draft<InspectRepositoryJob> = {
@@ -981,6 +992,7 @@ export function readInspectRepositoryJob(reader: Reader): InspectRepositoryJob {
     known: undefined,
     remove: noItems,
     sinceMs: 0,
+    bases: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1004,6 +1016,12 @@ export function readInspectRepositoryJob(reader: Reader): InspectRepositoryJob {
       case 40:
         value.sinceMs = reader.uint64('sinceMs');
         break;
+      case 522: {
+        const outerEnd = reader.enter('bases');
+        value.bases = readResticRepository(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, inspectRepositoryJobFields, unknown);
     }

@@ -5746,7 +5746,7 @@ export function readCheckFailure(reader: Reader): CheckFailure {
 }
 
 export interface CheckedRepository {
-  /** `volume`, `cluster`, `images` or `trees`. */
+  /** `volume`, `log`, `cluster`, `images` or `trees`. */
   readonly kind: string;
   /** A digest of the location and the password, and for a directory of the node. Findings from another place do not compare. */
   readonly place: string;

@@ -123,13 +123,20 @@ export class BackupServer implements StreamHandler {
     const { repository: access, job } = decodeBackupJob(request);
     if (access === undefined || job === undefined)
       throw new ShoalError('notImplemented', 'the node does not know this kind of backup job');
-    using _reader = readers.has(job.kind) ? this.#housekeeper.reading(access.location) : undefined;
+    const shipper = this.shippers.writingTo(access.location);
+    const isReader = readers.has(job.kind) || shipper !== undefined;
+    using _reader = isReader ? this.#housekeeper.reading(access.location) : undefined;
     const log = logReadBy(job);
     using _logReader = log && this.#housekeeper.reading(log.location);
     let result;
     try {
       result = await (isCheckJob(job)
-        ? runCheckJob({ ...this.#parts, offline: this.#offline }, access, job, stream.signal)
+        ? runCheckJob(
+            { ...this.#parts, offline: this.#offline, shipper },
+            access,
+            job,
+            stream.signal,
+          )
         : this.#run(access, job, stream));
     } catch (error) {
       this.shippers.noteFailure(error);

@@ -14,10 +14,14 @@ import type { LocalCopies } from '../volumes/local-copies.ts';
 import type { RepositoryChecker, Scan } from './check-port.ts';
 import type { BackupPorts, Repository } from './port.ts';
 import { describeSnapshot, findSnapshot, validOnly } from './snapshots.ts';
+import { inspectLog } from './rewind/inspect-log.ts';
 import { planReplay, type ReplayParts } from './rewind/replay.ts';
+import type { LogShipper } from './rewind/shipper.ts';
 
 export interface CheckJobParts extends ReplayParts, Pick<BackupPorts, 'checker'> {
   readonly copies: Pick<LocalCopies, 'hold' | 'host' | 'remappedRoot'>;
+  /** The shipper that writes to the job's repository. */
+  readonly shipper?: LogShipper | undefined;
 }
 
 export type CheckJob = Extract<BackupJob['job'], { kind: 'inspect' | 'readData' | 'testRestore' }>;
@@ -57,8 +61,15 @@ export async function runCheckJob(
     const log = await planReplay(parts, snapshot, job.value.replay, signal);
     return newBackupResult(await checker.testRestore(snapshot, volume, signal, log));
   }
-  const run = async (hold: { readonly signal: AbortSignal }): Promise<BackupResult> =>
-    newBackupResult({ inspection: await inspect(repository, checker, job.value, hold.signal) });
+  const run = async (hold: { readonly signal: AbortSignal }): Promise<BackupResult> => {
+    const plain = (one: InspectRepositoryJob): Promise<Inspection> =>
+      inspect(repository, checker, one, hold.signal);
+    if (job.value.bases === undefined)
+      return newBackupResult({ inspection: await plain(job.value) });
+    const bases = parts.repository(job.value.bases);
+    const inspector = { log: repository, bases, shipper: parts.shipper, inspect: plain };
+    return newBackupResult({ inspection: await inspectLog(inspector, job.value, hold.signal) });
+  };
   if (name === '') return await run({ signal });
   return await parts.copies.hold(
     name,

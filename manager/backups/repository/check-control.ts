@@ -111,9 +111,9 @@ export class CheckControl implements BackupCheckApi {
     const snapshot = findSnapshot(all, { name, ref });
     requireIntact(snapshot, result, target);
     const isHome = volumeRow(this.#view, target)?.home.nodeId === node.id;
-    const replay = isLatest ? await this.#replayOf(checks, snapshot, signal) : undefined;
-    const job = { name: isHome ? target : '', snapshot: snapshot.id, replay };
     try {
+      const replay = isLatest ? await this.#replayOf(checks, snapshot, signal) : undefined;
+      const job = { name: isHome ? target : '', snapshot: snapshot.id, replay };
       const { difference: found, replay: replayed } = await checks
         .jobs()
         .run((client) => client.testRestore(job, signal), signal);
@@ -125,7 +125,8 @@ export class CheckControl implements BackupCheckApi {
         Damage: describeDamage(result),
       };
     } catch (error) {
-      if (isShoalError(error, 'storageFailed') || isShoalError(error, 'corrupt'))
+      const isOfLog = snapshot.base !== undefined && isShoalError(error, 'failedPrecondition');
+      if (isOfLog || isShoalError(error, 'storageFailed') || isShoalError(error, 'corrupt'))
         requireIntact(snapshot, (await checks.readAll({}, signal)) ?? result, target);
       throw error;
     }

@@ -22,6 +22,7 @@ import {
   damageListMax,
   holdsContents,
   judgeInspection,
+  logParts,
   type RepositoryKind,
 } from '../rules/backup-checks.ts';
 import { successAtLocation } from '../rules/backup-coverage.ts';
@@ -36,13 +37,21 @@ import { jobNodeOf, NodeJobs, requireStorage, type NodeJobParts } from './node-j
 import {
   clusterRepository,
   imagesRepository,
+  logRepository,
   treesRepository,
   volumeRepository,
 } from './repositories.ts';
 import { repeatable } from '../../leader/node-step.ts';
 import { backedUpRow } from '../rules/node-copies.ts';
+import { knowsLogs } from '../rules/rewind.ts';
 
-const ofCluster = { cluster: clusterRepository, images: imagesRepository, trees: treesRepository };
+const repositoryOf = {
+  volume: volumeRepository,
+  log: logRepository,
+  cluster: clusterRepository,
+  images: imagesRepository,
+  trees: treesRepository,
+};
 
 export interface RepositoryChecksParts extends NodeJobParts {
   /** Commits the change set that `compute` returns, if any. */
@@ -98,7 +107,7 @@ export class RepositoryChecks {
     return clusterNowMs(this.#view, this.#parts.clock.wallMs());
   }
 
-  /** The jobs on the repository that has a snapshot of each backup, or on another of the cluster's. */
+  /** The jobs on the repository that has a snapshot of each backup, or on another of the target's. */
   jobs(kind: RepositoryKind = this.#kinds[0]): NodeJobs {
     return new NodeJobs(this.#parts, jobNodeOf(this.node), this.#access(kind));
   }
@@ -119,10 +128,16 @@ export class RepositoryChecks {
   }
 
   /** Reads a part of each repository that exists. Only `check` tells whether a suspect file is corrupt. */
-  async read(data: ReadDataJob, signal: AbortSignal): Promise<Suspects> {
+  async read(
+    { part, parts }: ReadDataJob,
+    signal: AbortSignal,
+    kinds: readonly RepositoryKind[] = this.#kinds,
+  ): Promise<Suspects> {
     const suspects = new Map<RepositoryKind, readonly string[]>();
-    for (const kind of this.#kinds) {
+    for (const kind of kinds) {
       if (checkedRepository(this.stored, kind)?.repositoryId === '') continue;
+      const count = kind === 'log' ? Math.min(parts, logParts) : parts;
+      const data = { part: ((part - 1) % count) + 1, parts: count };
       const files = await this.jobs(kind).run(
         (client) => client.readData(data, signal),
         signal,
@@ -135,7 +150,9 @@ export class RepositoryChecks {
 
   /** Reads all data. Returns the result of a new check if a file seems corrupt. */
   async readAll(options: CheckOptions, signal: AbortSignal): Promise<BackupChecks | undefined> {
-    const suspects = await this.read({ part: 1, parts: 1 }, signal);
+    // A new snapshot needs nothing of the earlier log.
+    const kinds = this.#kinds.filter((kind) => kind !== 'log' || options.taken === undefined);
+    const suspects = await this.read({ part: 1, parts: 1 }, signal, kinds);
     return suspects.size === 0 ? undefined : await this.check({ ...options, suspects }, signal);
   }
 
@@ -159,12 +176,13 @@ export class RepositoryChecks {
   }
 
   get #kinds(): readonly [RepositoryKind, ...RepositoryKind[]] {
-    return this.target === clusterTarget ? ['cluster', 'images', 'trees'] : ['volume'];
+    if (this.target === clusterTarget) return ['cluster', 'images', 'trees'];
+    const hasLog = storedBackups(this.#view, this.target)?.state.log !== undefined;
+    return hasLog && knowsLogs(this.node) ? ['volume', 'log'] : ['volume'];
   }
 
   #access(kind: RepositoryKind): ResticRepository {
-    const storage = requireStorage(this.#view);
-    return kind === 'volume' ? volumeRepository(storage, this.target) : ofCluster[kind](storage);
+    return repositoryOf[kind](requireStorage(this.#view), this.target);
   }
 
   /** See `CheckedRepository.place`. */
@@ -189,7 +207,8 @@ export class RepositoryChecks {
       damageListMax,
     );
     const job = {
-      name: kind === 'volume' ? this.target : '',
+      name: this.target === clusterTarget ? '' : this.target,
+      bases: kind === 'log' ? this.#access('volume') : undefined,
       expected: holdsContents(kind) ? [] : [taken, extraDump, stored].filter((id) => id !== ''),
       sinceMs: success?.atMs ?? 0,
       known: retriesRepair ? newRepositoryDamage({ corruptFiles }) : { ...known, corruptFiles },
@@ -203,7 +222,7 @@ export class RepositoryChecks {
         return newInspection({ missing: job.expected });
       });
     const isSame = last?.place === place || last?.repositoryId === inspection.repositoryId;
-    const isDirectory = this.#access(kind).location.startsWith('/');
+    const isDirectory = kind !== 'log' && this.#access(kind).location.startsWith('/');
     if (isDirectory && !isSame && taken === '' && inspection.missing.length > 0)
       throw new ShoalError(
         'unavailable',

@@ -31,6 +31,8 @@ export class LogKeeper {
   readonly #parts: LogKeeperParts;
   readonly #writer: LeaderWriter;
   readonly #busy = new Set<string>();
+  /** Each volume's latest report, which is up to a minute ahead of the store. */
+  readonly #latest = new Map<string, LogShipping>();
 
   constructor(parts: LogKeeperParts, term: number) {
     this.#parts = parts;
@@ -58,6 +60,10 @@ export class LogKeeper {
           this.#busy.delete(row.id);
         });
       }
+      for (const id of this.#latest.keys()) {
+        const row = targets.get(id)?.volume;
+        if (!row || !isReporting(homeNode(view, row))) await this.#storeLatest(id, group.signal);
+      }
       await (rows.length === 0 ? wakeup.wait(group.signal) : clock.sleep(pollMs, group.signal));
     }
   }
@@ -72,7 +78,19 @@ export class LogKeeper {
     );
     const report = await this.#report(target, signal);
     if (report === undefined) return;
+    if (report.chain !== '') this.#latest.set(id, report);
     await this.#update(id, (state) => afterReport(state, report, this.#writer.nowMs), signal);
+  }
+
+  /** Once the home is silent, the stored end tells users what a recovery would lose. */
+  async #storeLatest(id: string, signal: AbortSignal): Promise<void> {
+    const { chain, position, untilMs } = this.#latest.get(id) ?? newLogShipping();
+    this.#latest.delete(id);
+    const change = ({ log, ...state }: BackupState): BackupState | undefined =>
+      log?.chain === chain && log.untilMs < untilMs
+        ? { ...state, log: { ...log, position, untilMs } }
+        : undefined;
+    await this.#update(id, change, signal);
   }
 
   /** The job with the keys also fails while the storage is down, because the location's owner cannot be read. */

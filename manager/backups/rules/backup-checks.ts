@@ -17,12 +17,14 @@ const hourMs = 3_600_000;
 const dayMs = 86_400_000;
 /** One part of the data is read each day, so all is read within the shortest month. */
 export const dataParts = 28;
+/** A database's log is kept only for days, so it is read within a week. This divides `dataParts`. */
+export const logParts = 7;
 /** The longest list of snapshots or files that is stored for one repository. */
 export const damageListMax = 2000;
 const retryBackoff = { firstMs: 300_000, maxMs: 6 * hourMs };
 
-/** A volume has one repository, and the cluster has the other three. */
-export type RepositoryKind = 'volume' | 'cluster' | 'images' | 'trees';
+/** A volume has the first repository, and for a database's log the second. The cluster has the other three. */
+export type RepositoryKind = 'volume' | 'log' | 'cluster' | 'images' | 'trees';
 
 export function isDamaged({ damage, affectsLatest, loss }: CheckedRepository): boolean {
   return damage !== undefined || affectsLatest || loss !== '';
@@ -170,10 +172,12 @@ function isBack({ kind, before, inspection, taken, stored }: Inspected): boolean
   return holdsContents(kind) ? taken === '' : stored !== '' && !inspection.missing.includes(stored);
 }
 
-function lossOf({ before, inspection, stored }: Inspected): string {
+function lossOf({ kind, before, inspection, stored }: Inspected): string {
   const { repositoryId, missing, later, corruptSnapshots } = inspection;
   if (corruptSnapshots > 0)
     return `the storage has corrupted the files of ${corruptSnapshots} of the snapshots, which are no longer listed`;
+  if (kind === 'log' && missing.includes(stored) && later === '')
+    return 'a part of the log has disappeared from the location';
   if (before === undefined || before.repositoryId === '') return '';
   if (repositoryId !== before.repositoryId)
     return 'the repository has disappeared from the location, with the snapshots that it held';

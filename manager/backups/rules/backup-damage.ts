@@ -1,7 +1,7 @@
 // What is damaged in the backups, and what users can do about it.
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { BackupChecks, CheckedRepository } from '../../../proto/gen/objects.ts';
-import { checkedRepository, isDamaged, isLatestDamaged } from './backup-checks.ts';
+import { checkedRepository, isDamaged } from './backup-checks.ts';
 import { backupRepository, clusterTarget } from './backups.ts';
 import type { StoreView } from '../../store/view.ts';
 
@@ -9,7 +9,14 @@ const filesNamedMax = 3;
 
 /** What is damaged. Empty if nothing is. */
 export function describeDamage(checks: BackupChecks | undefined): string {
-  const latest = isLatestDamaged(checks) ? ['the latest backup cannot be restored'] : [];
+  const latest = (checks?.repositories ?? [])
+    .filter(({ affectsLatest }) => affectsLatest)
+    .slice(0, 1)
+    .map(({ kind }) =>
+      kind === 'log'
+        ? "the database's current log is broken"
+        : 'the latest backup cannot be restored',
+    );
   const ofEach = (checks?.repositories ?? []).filter(isDamaged).flatMap((repository) => {
     const where = repository.kind === 'volume' ? '' : ` (in "${repository.kind}")`;
     return findingsOf(repository).map((finding) => finding + where);

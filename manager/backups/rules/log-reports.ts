@@ -8,6 +8,7 @@ import { hasFeature } from '../../store/levels.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { slotsBoundTo } from '../../volumes/rules/users.ts';
+import { isLatestDamaged } from './backup-checks.ts';
 import { backupCoverage, successAtLocation } from './backup-coverage.ts';
 import { postgresMountOf, rewindWindowMs } from './rewind.ts';
 
@@ -15,6 +16,7 @@ import { postgresMountOf, rewindWindowMs } from './rewind.ts';
 export function logWindow(view: StoreView, { id, backups }: VolumeRow): LogRange | undefined {
   const { sinceMs = 0, untilMs = 0 } = backups?.log ?? {};
   if (sinceMs === 0 || successAtLocation(view, backups) === undefined) return undefined;
+  if (isLatestDamaged(backups?.checks)) return undefined;
   const windows = slotsBoundTo(view, id).map(
     ({ service }) => rewindWindowMs(service.current.spec) ?? 0,
   );

@@ -12,7 +12,7 @@ import { bringBack, copiesOf, copyOn, leftAtMs, standingOf } from './copies.ts';
 import { isHostPath } from './policy.ts';
 import { strayImages } from '../../standby/rules/stray.ts';
 import { slotsBoundTo, tiedNames, volumeRow } from './users.ts';
-import { isLatestDamaged } from '../../backups/rules/backup-checks.ts';
+import { checkedRepository } from '../../backups/rules/backup-checks.ts';
 import { restoredBackup, successAtLocation } from '../../backups/rules/backup-coverage.ts';
 import { backupRepository } from '../../backups/rules/backups.ts';
 import { lostBackupNote } from '../../backups/rules/lost-backup.ts';
@@ -109,7 +109,7 @@ export function recoverCommands(view: StoreView, row: VolumeRow): string {
 /** True if a backup is at the current location, and no check has found it missing or damaged. */
 export function hasSnapshot(view: StoreView, row: VolumeRow): boolean {
   const last = successAtLocation(view, row.backups) ?? restoredBackup(view, row);
-  return last !== undefined && !isLatestDamaged(row.backups?.checks);
+  return last !== undefined && !checkedRepository(row.backups?.checks, 'volume')?.affectsLatest;
 }
 
 /** Ends advice about a lost volume. The repository may hold snapshots that the store does not know. */

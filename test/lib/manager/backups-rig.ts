@@ -224,7 +224,10 @@ export class BackupsRig extends HomesRig {
     const stored = this.repositories.get(location) ?? { password, snapshots: [] };
     if (kind === 'shipLog') return { shipping: newLogShipping(this.shipping(value)) };
     if (kind === 'readLog')
-      return { snapshots: stored.snapshots.slice(-1), replay: { ...value.target, ...this.logEnd } };
+      return {
+        snapshots: stored.snapshots.slice(-1),
+        replay: value.target && { ...value.target, ...this.logEnd },
+      };
     if (kind === 'housekeeping')
       return { isAppendOnly: this.isAppendOnly, snapshots: stored.snapshots };
     if (stored.password !== password) throw new ShoalError('permissionDenied', 'wrong password');

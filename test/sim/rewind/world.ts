@@ -201,9 +201,9 @@ export class World {
   /** Lets time pass until the work has ended. */
   async finish(work) {
     let hasEnded = false;
-    const result = work.finally(() => (hasEnded = true));
+    void Promise.allSettled([work]).then(() => (hasEnded = true));
     await this.clock.advanceUntil(() => hasEnded, 60_000);
-    return await result;
+    return await work;
   }
 
   /** Lets the users write and the leaders work, and checks the slot and the lag meanwhile. */

@@ -14,7 +14,7 @@ const absent =
 const full =
   /no space left on device|disk quota exceeded|insufficient storage|minimum free (?:disk|drive)/i;
 const refused =
-  /\b40[13] \w|\(40[13]\)|forbidden|unauthorized|denied|not permitted|not allowed|WORM protected|immutab/i;
+  /\b40[13] \w|\(40[13]\)|forbidden|unauthorized|denied|not permitted|not allowed|WORM protected|immutab|read-only file system/i;
 const wrongKeys = /access key id|signature we calculated|\b401 \w|\(401\)/i;
 const unreachable =
   /dial tcp|connection re|i\/o timeout|no such host|x509:|bad gateway|service unavailable/i;

@@ -21,7 +21,15 @@ import type { BackupPorts, Repository } from '../port.ts';
 import { describeSnapshot, validOnly } from '../snapshots.ts';
 import type { DataDirectory, Replay } from './port.ts';
 import { Segments } from './segments.ts';
-import { rangesOf, runsOf, spansIn, untilOf, type Run, type StoredSpan } from './spans.ts';
+import {
+  intactSpans,
+  rangesOf,
+  runsOf,
+  spansIn,
+  untilOf,
+  type Run,
+  type StoredSpan,
+} from './spans.ts';
 import { baseFor, brokenLog, pathFrom, type LogPath } from './stored-log.ts';
 import {
   controlBytes,
@@ -54,13 +62,16 @@ export async function readLog(
 ): Promise<BackupResult> {
   const { known, target, command } = job;
   const log = parts.repository(job.log ?? noRepository());
-  const [all, runs] = await Promise.all([volume.snapshots(signal), runsIn(log, signal)]);
+  const [all, spans] = await Promise.all([volume.snapshots(signal), spansOf(log, signal)]);
+  const isDamaged = (id: string): boolean => job.damagedIds.some((one) => id.startsWith(one));
   const bases = validOnly(all)
     .map(describeSnapshot)
-    .filter(({ id }) => id === job.snapshot || !job.damagedIds.some((one) => id.startsWith(one)));
-  const ranges = rangesOf(runs, bases, known);
+    .filter(({ id }) => id === job.snapshot || !isDamaged(id));
+  const ranges = rangesOf(runsOf(intactSpans(spans, isDamaged)), bases, known);
   if (target === undefined) return newBackupResult({ ranges });
   const { atMs } = target;
+  // A restore tries the damaged spans too, which must not pass for the end of the log.
+  const runs = runsOf(spans);
   const base =
     bases.find(({ id }) => id === job.snapshot) ?? baseFor({ runs, bases, known }, ranges, atMs);
   const position = known && known.chain === base.base?.chain ? known.position : 0;
@@ -89,7 +100,7 @@ export async function planReplay(
   const { target: wanted, command } = job;
   const position = wanted.chain === base.base.chain ? wanted.position : 0;
   const log = parts.repository(job.log ?? noRepository());
-  const path = pathFrom(base, await runsIn(log, outer), { ...wanted, position, command });
+  const path = pathFrom(base, runsOf(await spansOf(log, outer)), { ...wanted, position, command });
   const run = async (target: string, signal: AbortSignal): Promise<LogReplay> => {
     const last = await replay(parts, { job, log, path, target }, signal);
     const untilMs = Math.max(wanted.untilMs, path.untilMs);
@@ -107,8 +118,8 @@ function bytesOf(spans: Run): number {
   return spans.reduce((sum, { from, to }) => sum + to - from, 0);
 }
 
-async function runsIn(log: Repository, signal: AbortSignal): Promise<readonly Run[]> {
-  return runsOf(spansIn((await log.snapshots(signal)) ?? []));
+async function spansOf(log: Repository, signal: AbortSignal): Promise<readonly StoredSpan[]> {
+  return spansIn((await log.snapshots(signal)) ?? []);
 }
 
 function noRepository(): never {

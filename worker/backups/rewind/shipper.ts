@@ -2,6 +2,7 @@ import { taskLabels } from '../../../common/pure/docker/task-labels.ts';
 import { isShoalError, refused, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { errorOf, orUndefined } from '../../../common/run/failures.ts';
+import { Semaphore } from '../../../common/run/semaphore.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import {
@@ -25,6 +26,8 @@ const roundMs = 25_000;
 /** The first wait for a server that does not answer. It doubles up to `roundMs`. */
 const retryMs = 1000;
 const tidyMs = 3_600_000;
+/** A check and a round wait this long for each other. */
+const pauseMs = 60_000;
 
 export interface ShipperParts extends ArchiveParts, Pick<BackupPorts, 'containers' | 'repository'> {
   readonly copies: Pick<LocalCopies, 'host'>;
@@ -37,6 +40,7 @@ export class LogShipper {
   readonly #parts: ShipperParts;
   readonly #wanted = new Wakeup();
   readonly #roundEnded = new Wakeup();
+  readonly #writing: Semaphore;
   #job: ShipLogJob;
   #access: { readonly log: ResticRepository; readonly bases: ResticRepository } | undefined;
   #archive: { readonly key: string; readonly log: LogArchive } | undefined;
@@ -53,6 +57,7 @@ export class LogShipper {
   constructor(parts: ShipperParts, job: ShipLogJob) {
     this.#parts = parts;
     this.#job = job;
+    this.#writing = new Semaphore({ clock: parts.clock, width: 1, permitMs: pauseMs });
     const nowMs = parts.clock.nowMs();
     this.#times = { askedMs: nowMs, currentMs: nowMs, tidiedMs: nowMs };
   }
@@ -88,6 +93,21 @@ export class LogShipper {
   async afterStop(signal: AbortSignal): Promise<void> {
     if (this.#isStopping) await this.#lastRound(signal);
     this.#isStopping = false;
+  }
+
+  get location(): string | undefined {
+    return this.#access?.log.location;
+  }
+
+  /** How far it has stored this chain, or 0. */
+  positionIn(chain: string): number {
+    return chain === this.#status.chain ? this.#status.position : 0;
+  }
+
+  /** Holds back the uploads and the prune, which would lock out a repair and look like damage to a check. */
+  async pause(signal: AbortSignal): Promise<Disposable> {
+    const permit = await this.#writing.take(signal);
+    return { [Symbol.dispose]: () => permit.end() };
   }
 
   /** Begins a new chain if it ships this one. The leader then takes a new base. */
@@ -126,6 +146,7 @@ export class LogShipper {
   }
 
   async #tryRound(signal: AbortSignal): Promise<'absent' | 'behind' | 'current' | 'failed'> {
+    using _ = await this.pause(signal);
     const startedMs = this.#parts.clock.nowMs();
     try {
       const [task] = await findTasks(this.#parts, this.#job, signal);
@@ -234,6 +255,7 @@ export class LogShipper {
     if (!access || clock.nowMs() - this.#times.tidiedMs < tidyMs || isRead(access.log.location))
       return;
     this.#times.tidiedMs = clock.nowMs();
+    using _ = await this.pause(signal);
     const bases = validOnly(await repository(access.bases).snapshots(signal)).map(describeSnapshot);
     // A clock that is ahead must expire nothing.
     const nowMs = Math.min(clock.wallMs(), this.#job.nowMs);

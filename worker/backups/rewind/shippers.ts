@@ -65,6 +65,10 @@ export class LogShippers {
     return all.filter((one) => one.serviceId === serviceId);
   }
 
+  writingTo(location: string): LogShipper | undefined {
+    return this.#entries.values().find(({ shipper }) => shipper.location === location)?.shipper;
+  }
+
   /** If a job has failed on a broken chain, nothing that is added to that chain could be restored. */
   noteFailure(error: unknown): void {
     if (!isShoalError(error)) return;

@@ -4,6 +4,7 @@
 // shipped within an hour. Each round stores the span again with further pieces. A base is a snapshot of the volume.
 import type { BackupSnapshot, LogRange } from '../../../proto/gen/backups.ts';
 import type { StoredSnapshot } from '../port.ts';
+import { validTag } from '../snapshots.ts';
 import type { WalSource } from './wal-pages.ts';
 
 const spanTag = 'shoal-log';
@@ -37,7 +38,7 @@ const texts = ['chain', 'id', 'previous', 'systemId', 'tailHash'] as const;
 const numbers = ['from', 'to', 'untilMs', 'tail', 'timeline', 'segmentBytes'] as const;
 
 export function tagsOf(span: Span): readonly string[] {
-  return [spanTag, ...[...texts, ...numbers].map((name) => `${name}=${span[name]}`)];
+  return [validTag, spanTag, ...[...texts, ...numbers].map((name) => `${name}=${span[name]}`)];
 }
 
 /** The newest snapshot of each span, in the order of the snapshots. */
@@ -57,6 +58,18 @@ export function spansIn(snapshots: readonly StoredSnapshot[]): readonly StoredSp
     const earlier = all.toSorted((left, right) => left.to - right.to);
     const newest = earlier.pop();
     return newest ? { ...newest, earlier } : [];
+  });
+}
+
+/** A damaged span ends with its last intact snapshot, which no other span continues. */
+export function intactSpans(
+  spans: readonly StoredSpan[],
+  isDamaged: (snapshotId: string) => boolean,
+): readonly StoredSpan[] {
+  return spans.flatMap((span) => {
+    if (!isDamaged(span.snapshotId)) return span;
+    const intact = span.earlier?.findLast(({ snapshotId }) => !isDamaged(snapshotId));
+    return intact ? { ...intact, id: intact.snapshotId } : [];
   });
 }
 

@@ -12,8 +12,9 @@ import { taskLabels } from '../../../../common/pure/docker/task-labels.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import * as jobs from '../../../../proto/gen/backups.ts';
 import { newAssignment } from '../../../../proto/gen/dispatcher.ts';
-import { newLogReplay, newLogState } from '../../../../proto/gen/objects.ts';
+import { newLogReplay, newLogState, newRepositoryDamage } from '../../../../proto/gen/objects.ts';
 import { newContainerSpec, newTaskSpec } from '../../../../proto/gen/specs.ts';
+import { runCheckJob } from '../../../../worker/backups/check-jobs.ts';
 import { hostLogFiles } from '../../../../worker/backups/platform/log-files.ts';
 import { Restic } from '../../../../worker/backups/platform/restic.ts';
 import { ResticChecker } from '../../../../worker/backups/platform/restic-checker.ts';
@@ -40,6 +41,7 @@ export class NativePostgres {
   shippers: LogShippers;
   #running: Promise<void>;
   #known;
+  #damagedIds = [];
 
   static async start(): Promise<NativePostgres> {
     const rig = new NativePostgres();
@@ -112,6 +114,7 @@ export class NativePostgres {
       known: this.#known,
       target,
       snapshot,
+      damagedIds: this.#damagedIds,
       command: 'restore',
     };
     const volume = this.parts.repository(this.access('volume'));
@@ -129,8 +132,6 @@ export class NativePostgres {
   /** Replays in the scratch space of `volume verify`, which a container would get as a mount. */
   async verify(atMs: number) {
     const { snapshots, replay } = await this.#replay(atMs, '');
-    const runner = new ResticRunner(this.access('volume'), { cacheDirectory: this.root });
-    const scratch = new ScratchSpace(join(this.root, 'checks'), diskOwner());
     const log = {
       ...replay,
       run: async (target, signal) => {
@@ -138,8 +139,30 @@ export class NativePostgres {
         return await replay.run(target, signal);
       },
     };
-    const checker = new ResticChecker(runner, { scratch, corruptDirectory: this.root });
+    const checker = this.#checker(this.access('volume'));
     return await checker.testRestore(snapshots[0], undefined, this.signal, log);
+  }
+
+  #checker(access) {
+    const runner = new ResticRunner(access, { cacheDirectory: this.root });
+    const scratch = new ScratchSpace(join(this.root, 'checks'), diskOwner());
+    return new ResticChecker(runner, { scratch, corruptDirectory: this.root });
+  }
+
+  /** Checks the log as the leader does, for the newest base. */
+  async check({ reads = false, remove = [] } = {}) {
+    const access = this.access('log');
+    const shipper = this.shippers.writingTo(access.location);
+    const parts = { ...this.parts, shipper, checker: (one) => this.#checker(one) };
+    const runJob = (kind, value) => runCheckJob(parts, access, { kind, value }, this.signal);
+    const read = reads ? await runJob('readData', { part: 1, parts: 1 }) : undefined;
+    const known = newRepositoryDamage({ corruptFiles: read?.suspectFiles ?? [] });
+    const bases = this.access('volume');
+    const expected = [(await this.parts.repository(bases).snapshots(this.signal)).at(-1).id];
+    const job = jobs.newInspectRepositoryJob({ bases, expected, known, remove });
+    const { inspection } = await runJob('inspect', job);
+    this.#damagedIds = inspection.damage?.snapshots ?? [];
+    return inspection;
   }
 
   /** Restores a copy, and returns what the query prints there. */

@@ -152,6 +152,7 @@ it.each([
 it.each([
   ['1.2s: unexpected HTTP response (507): 507 Insufficient Storage', true],
   ['552.3ms: client.PutObject: Access Denied.', true],
+  ['552.3ms: open /backups/locks/ac99-tmp-41: read-only file system', true],
   ['552.3ms: dial tcp 10.0.0.1:403: connect: connection refused', false],
   ['1m2.5s: dial tcp 10.0.0.1:443: connect: connection refused', true],
 ])('gives up an upload that restic retries after %s: %s', (rest, expected) => {

@@ -1,5 +1,6 @@
 // The steps share one server, and run in order. `SHOAL_TEST_POSTGRES` names the directory with another version's programs.
-import { readFile, rm } from 'node:fs/promises';
+import { globSync, statSync } from 'node:fs';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
@@ -135,6 +136,49 @@ describe('a shipped log', { timeout: 300_000 }, () => {
     await pg.sql('create table after_base ()');
     await pg.ship();
     expect((await pg.plan(0, id)).replay.commitMs).toBeGreaterThan(beforeMs);
+  });
+
+  const intact = { missing: [], incomplete: [], damage: undefined };
+  const packs = () => globSync(`${pg.root}/log/data/*/*`);
+  const corrupt = async (file) => writeFile(file, (await readFile(file)).fill(0, 100, 200));
+
+  test.for([
+    { kind: 'lost', damage: rm },
+    { kind: 'corrupt', damage: corrupt },
+  ])(
+    'begins a new chain when a check finds a $kind piece, whose times it no longer lists',
+    async ({ kind, damage }) => {
+      const goodMs = await after(`create table before_${kind} ()`);
+      const { chain } = await pg.ship();
+      expect(await pg.check()).toMatchObject(intact);
+      const old = new Set(packs());
+      const badMs = await after(
+        `create table ${kind} as select md5(generate_series(1, 3000)::text)`,
+      );
+      await pg.ship();
+      const added = packs().filter((file) => !old.has(file));
+      await damage(
+        added.toSorted((left, right) => statSync(left).size - statSync(right).size).at(-1),
+      );
+
+      const found = await pg.check({ reads: kind === 'corrupt' });
+      expect(found).toMatchObject({ incomplete: [expect.any(String)], damage: { obstacle: '' } });
+      const { toMs } = (await pg.plan()).ranges.at(-1);
+      expect([toMs >= goodMs, toMs < badMs]).toEqual([true, true]);
+      expect((await pg.ship()).chain).not.toBe(chain);
+      await pg.backUp();
+      expect(await pg.check({ remove: found.damage.snapshots })).toMatchObject(intact);
+      const tables = `select count(*) from pg_class where relname like '%${kind}'`;
+      expect(await pg.queryAt(toMs, tables)).toBe('1');
+    },
+  );
+
+  test('begins a new chain when a check misses the last snapshot', async () => {
+    await pg.sql('create table forgotten ()');
+    const { chain } = await pg.ship();
+    await rm(`${pg.root}/log/snapshots/${(await logSnapshots()).at(-1).id}`);
+    expect((await pg.check()).missing).toHaveLength(1);
+    expect((await pg.ship()).chain).not.toBe(chain);
   });
 
   test("limits its slot, but not the user's, and leaves nothing when it ends", async () => {

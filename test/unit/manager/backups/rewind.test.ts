@@ -7,11 +7,13 @@ import { backupRepository } from '../../../../manager/backups/rules/backups.ts';
 import { afterReport } from '../../../../manager/backups/rules/log-state.ts';
 import { rewindTargets } from '../../../../manager/backups/rules/rewind.ts';
 import { checkRewind } from '../../../../manager/controlapi/validate/rewind.ts';
+import { backupProblems } from '../../../../manager/reports/problems/backup-problems.ts';
+import { comebackRemedy } from '../../../../manager/reports/problems/comeback.ts';
 import { logProblems } from '../../../../manager/reports/problems/log-problems.ts';
 import { putRestore } from '../../../../manager/store/cluster-restore.ts';
 import { createOp, homeOf, putOp } from '../../../../manager/store/ops.ts';
 import { backupRepositoryId } from '../../../../manager/store/tables/backup-repositories.ts';
-import { newLogShipping } from '../../../../proto/gen/backups.ts';
+import { newBackupSnapshot, newLogShipping } from '../../../../proto/gen/backups.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import { newContainerSpec } from '../../../../proto/gen/specs.ts';
 import { admin, BackupsRig } from '../../../lib/manager/backups-rig.ts';
@@ -176,6 +178,17 @@ describe('the leader', () => {
     expect(bases(rig)).toEqual(['a', 'b', 'b']);
   });
 
+  test('stores the last report of a home that has died, for the age in status', async () => {
+    const rig = await shop();
+    await rig.pass(650_000);
+    const diedMs = rig.clock.wallMs();
+    expect(diedMs - rig.volume().backups.log.untilMs).toBeGreaterThan(30_000);
+    rig.nodeState('n2', objects.NodeState.nodeDown);
+    await rig.pass(60_000);
+    expect(diedMs - rig.volume().backups.log.untilMs).toBeLessThanOrEqual(5000);
+    expect(comebackRemedy(rig.view, 'data', rig.clock.wallMs())).toContain('is 1 minute old');
+  });
+
   test('counts a shipped log as a backup without a schedule', async () => {
     const rig = await shop();
     await rig.setRepository({ Schedule: '' });
@@ -259,6 +272,73 @@ describe('the leader', () => {
   });
 });
 
+describe('the checks', () => {
+  const location = 's3:host/bucket/log-volume-data';
+  const ofLog = (rig, step) =>
+    jobsOf(rig, step).filter((job) => job.repository.location === location);
+  const status = (rig) => rig.backups.status(admin, 'data');
+  const damage = (rig) =>
+    backupProblems(rig.view, rig.clock.wallMs()).map(({ Message }) => Message);
+
+  function damageLog(rig, fields) {
+    const { password } = ofLog(rig, 'inspect')[0].repository;
+    const snapshots = [newBackupSnapshot({ id: 'f'.repeat(64) })];
+    rig.repositories.set(location, { password, snapshots, ...fields });
+  }
+
+  async function outcome(rig, method, request) {
+    const lines = Array.fromAsync(await rig.api.backupChecks[method](admin, request, admin.signal));
+    await rig.pass(30_000);
+    return (await lines).at(-1);
+  }
+
+  test('read the log in sevenths, but not for a new snapshot', async () => {
+    const rig = await shop();
+    await rig.backUp();
+    expect(ofLog(rig, 'readData')).toEqual([]);
+    await rig.changeLeader(8 * dayMs);
+    await rig.pass(10_000);
+    expect(ofLog(rig, 'readData').map(({ part, parts }) => `${part}/${parts}`)).toEqual(
+      [1, 2, 3, 4, 5, 6, 7, 1].map((part) => `${part}/7`),
+    );
+  });
+
+  test('show the damage that has failed a verification, until a new base and a repair', async () => {
+    const rig = await shop();
+    rig.hooks.readLog = () => {
+      damageLog(rig, { corruptFiles: ['data/aa/aa'], broken: ['1aaaaaaa'] });
+      throw new ShoalError('failedPrecondition', 'a part is damaged');
+    };
+    expect((await outcome(rig, 'verify', { name: 'data', ref: '' })).Error).toContain('a part is');
+    expect(await status(rig)).toMatchObject({ Log: undefined, Verification: { State: 'damaged' } });
+    expect(damage(rig)).toEqual([
+      `the backups of volume data are damaged: the database's current log is broken; 1 snapshot needs data that the storage has lost or corrupted (in "log")`,
+    ]);
+    rig.hooks = {};
+    await rig.backups.ranges(admin, 'data');
+    expect(jobsOf(rig, 'readLog').at(-1).damagedIds).toEqual(['ffffffff']);
+
+    rig.repositories.get(location).broken = [];
+    report(rig, { chain: 'b' });
+    await rig.pass(15_000);
+    expect(await status(rig)).toMatchObject({ Log: {}, Verification: { State: 'verified' } });
+    const { Result } = await outcome(rig, 'repair', { Name: 'data' });
+    expect(Object.keys(Result.Times)).toEqual(['ffffffff']);
+    await outcome(rig, 'repair', { Name: 'data', Remove: Result.Damaged });
+    expect(damage(rig)).toEqual([]);
+  });
+
+  test('report a lost span, and status still offers the base', async () => {
+    const rig = await shop();
+    damageLog(rig, { withHole: [rig.volume().backups.success.snapshot] });
+    await outcome(rig, 'verify', { name: 'data', ref: '' });
+    expect(damage(rig)).toEqual([expect.stringContaining('a part of the log has disappeared')]);
+    await rig.pass(600_000);
+    rig.nodeState('n2', objects.NodeState.nodeDown);
+    expect(comebackRemedy(rig.view, 'data', rig.clock.wallMs())).toMatch(/backup.* 11 minutes old/);
+  });
+});
+
 describe('a restore', () => {
   const staged = (rig) =>
     Object.fromEntries(jobsOf(rig, 'stage').map(({ name, replay }) => [name, replay?.target.atMs]));
@@ -311,6 +391,15 @@ describe('a restore', () => {
     const { Snapshot, Replay } = await rig.restore({ To: 'n3', DryRun: true });
     await rig.restore({ To: 'n3', Snapshot: Snapshot.ID, At: Replay.At });
     expect(staged(rig).data).toBe(0);
+  });
+
+  test('of lost data records the end of the log as the start of its loss', async () => {
+    const rig = await withLostHome();
+    const untilMs = Date.parse('2026-01-01T00:00:07Z');
+    rig.logEnd = { untilMs };
+    await rig.restore({ To: 'n3' });
+    const losses = rig.view.rows(objects.Table.incidents).map(({ record }) => record);
+    expect(losses.find(({ name }) => name === 'data').sinceMs).toBe(untilMs);
   });
 
   test('of lost data from a named snapshot replays nothing', async () => {
