@@ -9,14 +9,18 @@ import { splitImageReference } from './image-reference.ts';
 
 interface TagVersion {
   readonly tag: string;
-  /** The prefix, the count of numbers and the suffix. */
+  /** The prefix, the count of numbers and the suffix, without the mark of a prerelease. */
   readonly form: string;
   readonly numbers: readonly string[];
+  readonly isPrerelease: boolean;
 }
 
 const versionPattern = /^([A-Za-z_-]*)(\d+(?:\.\d+)*)([-_.].*)?$/;
 /** A date such as `20240115`, with or without a time. */
 const datePattern = /^20\d\d(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])/;
+/** `-dev` without a number is a variant of an image that has more tools. */
+const prereleasePattern =
+  /(?:^|[-_.]|(?<=\d))(?:alpha|beta|rc|pre|preview|snapshot|nightly|canary|next|dev(?=\.?\d))(?:[.-]?\d[\d.]*)?(?![a-z])/i;
 const commitPattern = /(?:^|[-_.])g?([\da-f]{7,})$/;
 
 /** False for a name such as `latest`, and for a commit. */
@@ -39,7 +43,7 @@ export function newerTags(
   };
   const newer = tags
     .flatMap((tag) => versionOf(tag) ?? [])
-    .filter((one) => own && isComparable(own, one) && compare(one, own) > 0)
+    .filter((one) => own && isComparable(own, one) && compare(one, own) > 0 && !one.isPrerelease)
     .filter(isReachable)
     .toSorted(compare);
   const isSameMajor = ({ numbers }: TagVersion): boolean =>
@@ -51,13 +55,19 @@ export function newerTags(
 }
 
 function versionOf(tag: string): TagVersion | undefined {
-  const [, prefix, digits, suffix = ''] = versionPattern.exec(tag) ?? [];
+  const stable = tag.replace(prereleasePattern, '');
+  const [, prefix, digits, suffix = ''] = versionPattern.exec(stable) ?? [];
   const [, commit] = commitPattern.exec(tag) ?? [];
   // 128 characters is the longest valid tag.
   if (!digits || tag.length > 128 || /[^\w.-]/.test(suffix)) return undefined;
   if (commit && !(datePattern.test(commit) && /^\d{8,14}$/.test(commit))) return undefined;
   const numbers = digits.split('.');
-  return { tag, form: `${prefix} ${numbers.length} ${suffix}`, numbers };
+  return {
+    tag,
+    form: `${prefix} ${numbers.length} ${suffix}`,
+    numbers,
+    isPrerelease: stable !== tag,
+  };
 }
 
 /** A number may gain one digit, and a minor one may grow to four. A longer one is a year, a date or a build of another series. */
@@ -68,5 +78,6 @@ function isComparable(own: TagVersion, other: TagVersion): boolean {
 }
 
 function compare(left: TagVersion, right: TagVersion): number {
-  return left.numbers.map((one, at) => Number(one) - Number(right.numbers[at])).find(Boolean) ?? 0;
+  const steps = left.numbers.map((one, at) => Number(one) - Number(right.numbers[at]));
+  return steps.find(Boolean) ?? Number(right.isPrerelease) - Number(left.isPrerelease);
 }

@@ -19,6 +19,12 @@ test.each([
   ['bookworm-20260110', 'bookworm-20270104 trixie-20270105', '', 'bookworm-20270104'],
   ['20260110', '20270104 48151623 20991399', '', '20270104'],
   ['18', '17 18', '', ''],
+  ['7.0.0-rc.1', '6.9.0 7.0.0-rc.2 7.1.0-rc.1 8.0.0-rc.1', '', ''],
+  ['7.0.0-rc.1', '7.0.0 8.0.0-rc.1', '7.0.0', ''],
+  ['3.14-rc-alpine', '3.14 3.14-alpine 3.15-rc-alpine', '3.14-alpine', ''],
+  ['19beta1', '19rc1 19 20beta1', '19', ''],
+  ['1.2-dev', '1.3-dev 1.4', '1.3-dev', ''],
+  ['1.2-src', '1.3-src 1.4', '1.3-src', ''],
 ])('newer than %s', (running, tags, sameMajor, laterMajor) => {
   expect(newerTags(`app:${running}`, tags.split(' '))).toEqual({ sameMajor, laterMajor });
 });
