@@ -15,6 +15,7 @@ type Duration = string;
 export interface ComposeModel {
   readonly name: string;
   readonly services: Named<ComposeService>;
+  readonly jobs?: Named<unknown>;
   readonly networks?: Named<ComposeNetwork>;
   readonly volumes?: Named<ComposeVolume>;
   readonly secrets?: Named<ComposeFile>;
@@ -195,6 +196,7 @@ export interface ComposeDeviceRequest {
 export interface ComposeAttachment {
   readonly aliases?: readonly string[];
   readonly ipv4_address?: string;
+  readonly use_service_name_alias?: boolean;
 }
 
 export interface ComposePort {

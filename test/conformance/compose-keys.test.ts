@@ -11,6 +11,7 @@ interface Schema {
   readonly $ref?: string;
   readonly $defs?: Record<string, Schema>;
   readonly oneOf?: Schema[];
+  readonly allOf?: Schema[];
   readonly type?: string | string[];
   readonly enum?: string[];
   readonly required?: string[];
@@ -25,10 +26,14 @@ const schemaPath = referencePath('compose/compose-spec.json');
 function differences(root: Schema, schema: Schema, shape: Shape, path: string): string[] {
   const formsOf = (one: Schema): Schema[] => {
     const target = root.$defs?.[one.$ref?.split('/').at(-1) ?? ''];
-    return target ? formsOf(target) : (one.oneOf?.flatMap(formsOf) ?? [one]);
+    if (target) return formsOf(target);
+    if (!one.allOf) return one.oneOf?.flatMap(formsOf) ?? [one];
+    const parts = [one, ...one.allOf.flatMap(formsOf)];
+    return [{ ...one, properties: Object.assign({}, ...parts.map((part) => part.properties)) }];
   };
   const below = (child: Schema | undefined, known: Shape | undefined, key: string): string[] =>
-    child && known ? differences(root, child, known, `${path}.${key}`) : [];
+    // A deploy refuses jobs, whatever their keys.
+    child && known && path !== '.jobs' ? differences(root, child, known, `${path}.${key}`) : [];
   return formsOf(schema).flatMap((form) => {
     const { properties = {}, patternProperties = {}, required = [] } = form;
     const types = [form.type ?? []].flat();
@@ -76,7 +81,11 @@ test.skipIf(schemaPath === undefined)(
   { tags: ['shared'] },
   () => {
     const schema = JSON.parse(readFileSync(schemaPath, 'utf8')) as Schema;
-    expect(differences(schema, schema, project, '')).toEqual([
+    // A schema from before `jobs` also lacks the other keys that came by commit 24017bb.
+    const later = /^(?:\.jobs|.*\.(?:umask|use_service_name_alias|pre_start\.\[\]\.\w+)) is only/;
+    const known = Object.keys(schema.properties).includes('jobs');
+    const found = differences(schema, schema, project, '');
+    expect(found.filter((line) => known || !later.test(line))).toEqual([
       // The schema gives this key the type of labels, but a context without a location means nothing.
       '.services.*.build.additional_contexts.* refuses null',
     ]);

@@ -15,6 +15,7 @@ import {
   isMapping,
   itemsOf,
   mapChildren,
+  sizeOf,
   textAt,
   type Tree,
   treeAt,
@@ -36,7 +37,7 @@ interface Scope {
 /** The services among which `extends` looks for a name. */
 interface Siblings {
   readonly file: string;
-  readonly names: readonly string[];
+  readonly names: () => Iterable<string>;
   readonly get: (name: string) => Tree | undefined;
 }
 
@@ -65,18 +66,27 @@ export class Assembly {
           const part = this.#include(entry, inner);
           // Of two includes, the earlier one wins.
           if (part !== undefined)
-            included = included === undefined ? part : mergeTrees(part, included, project);
+            included = included === undefined ? part : this.#merge(part, included, project);
         }
-        const whole = mergeTrees(included, withEntry(own, 'include', undefined), project);
-        merged = mergeTrees(merged, this.#withExtended(whole, file.path, scope), project);
+        const whole = this.#merge(included, withEntry(own, 'include', undefined), project);
+        merged = this.#merge(merged, this.#withExtended(whole, file.path, scope), project);
       }
     }
     return merged;
   }
 
+  /** A merge costs less than reading does, and a chain of them handles the same values again. */
+  #merge(earlier: Tree | undefined, later: Tree, shape: Shape): Tree {
+    if (earlier !== undefined)
+      this.#sources.problems.count('merge', later.origin, (sizeOf(earlier) + sizeOf(later)) / 2);
+    return mergeTrees(earlier, later, shape);
+  }
+
   #documents(file: FileReference): readonly Tree[] {
     const { problems } = this.#sources;
-    const documents = this.#sources.documents(file)?.filter(({ value }) => value !== null);
+    const all = this.#sources.documents(file);
+    problems.count('copy', file.origin, all?.length ?? 0);
+    const documents = all?.filter(({ value }) => value !== null);
     for (const { value, origin } of documents ?? [])
       if (!isMapping(value))
         problems.error(origin, 'a Compose file must be a mapping, with keys such as "services"');
@@ -89,6 +99,7 @@ export class Assembly {
     const { problems, host } = this.#sources;
     const { relativeSources } = this;
     const reading = { problems, directory, relativeSources, home: host.variable('HOME') };
+    problems.count('copy', tree.origin, sizeOf(tree));
     return readTree(interpolateTree(tree, { variables, problems }), shape, reading);
   }
 
@@ -135,7 +146,7 @@ export class Assembly {
     const services = entriesOf(treeAt(tree, 'services'));
     const siblings = {
       file,
-      names: [...services.keys()],
+      names: () => services.keys(),
       get: (name: string) => services.get(name),
     };
     return mapServices(tree, (one, name) =>
@@ -165,11 +176,11 @@ export class Assembly {
       );
     const base = others.get(name);
     if (base === undefined) {
-      const message = `there is no service "${wanted.origin.written}"${suggestion(name, others.names)}`;
+      const message = `there is no service "${wanted.origin.written}"${suggestion(name, others.names())}`;
       return this.#giveUp(wanted, message) ?? own;
     }
     const extended = this.#extend(base, { siblings: others, scope, chain: [...chain, link] });
-    return mergeTrees(settled(extended), own, service);
+    return this.#merge(settled(extended), own, service);
   }
 
   /** The services of a file that `extends` names. Only those that are asked for are checked. */
@@ -181,10 +192,10 @@ export class Assembly {
     const get = (name: string): Tree | undefined => {
       let merged: Tree | undefined;
       for (const part of all.flatMap((services) => services.get(name) ?? []))
-        merged = mergeTrees(merged, this.#readTree(part, service, inner), service);
+        merged = this.#merge(merged, this.#readTree(part, service, inner), service);
       return merged;
     };
-    return { file: file.path, names: all.flatMap((services) => [...services.keys()]), get };
+    return { file: file.path, names: () => all.flatMap((services) => [...services.keys()]), get };
   }
 
   #giveUp({ origin }: Tree, message: string): undefined {

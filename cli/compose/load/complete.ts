@@ -117,14 +117,15 @@ function completeService(given: Tree, name: string, found: Discovery, sources: S
   service = change(service, 'pre_start', (all) =>
     mapChildren(all, (hook) => withDefault(hook, 'image', image)),
   );
-  for (const { section, name: other, origin, implies } of usesOf(service)) {
-    if (section !== 'services' || implies === undefined) continue;
-    const dependency = treeOf({ condition: 'service_started', ...implies }, origin);
-    service = change(withDefault(service, 'depends_on', {}), 'depends_on', (all) =>
-      has(all, other) ? all : withEntry(all, other, dependency),
-    );
-  }
-  return service;
+  const implied = usesOf(service).filter(({ implies }) => implies !== undefined);
+  if (implied.length === 0) return service;
+  return change(withDefault(service, 'depends_on', {}), 'depends_on', (all) => {
+    const value = new Map(entriesOf(all));
+    for (const { name: other, origin, implies } of implied)
+      if (value.get(other)?.value === undefined)
+        value.set(other, treeOf({ condition: 'service_started', ...implies }, origin));
+    return { ...all, value };
+  });
 }
 
 /** A build without a context has the directory of its project. */

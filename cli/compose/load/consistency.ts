@@ -63,6 +63,7 @@ function checkUse(
   const all = treeAt(project, section);
   const known = entriesOf(all);
   if (isGiven(known.get(name)) || (isGiven(all) && all.value === undefined)) return;
+  if (section === 'services' && treeAt(project, 'jobs', name) !== undefined) return;
   const other = section === 'services' ? declared.get(name) : undefined;
   const shown = origin.written?.includes('$') === true ? origin.written : name;
   if (!isGiven(other))

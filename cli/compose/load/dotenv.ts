@@ -1,6 +1,6 @@
 // The format of `.env`, `env_file` and `label_file`. No error quotes a line, which may hold a secret.
 import { interpolate, type Variables } from './interpolate.ts';
-import type { Problems, VariableRead } from './tree.ts';
+import { type Problems, textSize, type VariableRead } from './tree.ts';
 
 export interface DotenvFile {
   readonly file: string;
@@ -64,6 +64,8 @@ export function readDotenv(
       else if (isRaw || isLiteral) value = written;
       else value = interpolate(written, origin, { variables, problems, reads, isSecret: true });
     }
+    // The name and the value.
+    problems.count('env', origin, 2 + textSize(value));
     if (value !== undefined) values.set(name, value);
     if (value !== undefined || !values.has(name)) found.set(name, reads);
   }
@@ -128,6 +130,6 @@ class Scanner {
   }
 
   skipComments(): void {
-    while (this.take(/\s+|#[^\n]*/y) !== null);
+    this.take(/(?:\s|#[^\n]*)*/y);
   }
 }

@@ -3,6 +3,7 @@ import {
   type Origin,
   type Problems,
   refuse,
+  textSize,
   type Tree,
   type VariableRead,
   withValue,
@@ -78,6 +79,7 @@ export function interpolate(
     let result = '';
     let done = 0;
     for (let match = pattern.exec(template); match !== null; match = pattern.exec(template)) {
+      problems.count('substitute', origin, match[0] === '$$' ? 0.1 : 0.5);
       result += template.slice(done, match.index);
       done = pattern.lastIndex;
       if (match[0] === '${') {
@@ -88,6 +90,7 @@ export function interpolate(
       } else result += match[0] === '$$' ? '$' : valueOf(match[0].slice(1), isSecret);
       if (result.length > lengthMax) refuse('with its variables, the value is longer than 1 MiB');
     }
+    problems.count('substitute', origin, textSize(result) + textSize(template));
     return result + template.slice(done);
   };
   return problems.attempt(origin, () => substitute(text, 0));

@@ -10,6 +10,7 @@ import { type ComposeHost, Sources } from './sources.ts';
 import {
   entriesOf,
   itemsOf,
+  sizeOf,
   textAt,
   treeAt,
   isList,
@@ -22,6 +23,8 @@ import {
   type Problems,
 } from './tree.ts';
 import { variableConflicts, variableUses, type VariableUses } from './variable-uses.ts';
+
+const servicesMax = 1000;
 
 export interface ComposeProject {
   readonly model: ComposeModel;
@@ -59,7 +62,7 @@ export interface LoadResult {
 /** Loads a Compose project as Docker Compose does. */
 export function loadCompose(options: ComposeOptions, host: ComposeHost): LoadResult {
   const sources = new Sources(host);
-  const loaded = loadProject(options, sources);
+  const loaded = sources.problems.bounded(() => loadProject(options, sources));
   return { project: sources.problems.errors.length === 0 ? loaded : undefined, ...report(sources) };
 }
 
@@ -101,7 +104,7 @@ export function localVariables(
 /** The variables that the project requires with `${NAME:?}`, and that have no value. */
 export function missingVariables(options: ComposeOptions, host: ComposeHost): readonly string[] {
   const sources = new Sources(host);
-  loadProject(options, sources);
+  sources.problems.bounded(() => loadProject(options, sources));
   return [...sources.problems.missing];
 }
 
@@ -161,26 +164,40 @@ function loadProject(options: ComposeOptions, sources: Sources): ComposeProject 
     problems.error({ file: found.files[0] ?? '' }, 'the file is empty');
     return undefined;
   }
+  problems.count('merged', { file: merged.origin.file }, sizeOf(merged));
   const declared = withoutEmptyKeys(settled(merged), project, problems);
+  const services = entriesOf(treeAt(declared, 'services'));
+  if (services.size > servicesMax) {
+    problems.error(
+      { file: merged.origin.file },
+      `the project has more than ${servicesMax} services`,
+    );
+    return undefined;
+  }
   const profiles = [...found.profiles, ...profilesOf(declared, options.services ?? [])];
   const complete = completeProject(declared, { ...found, profiles }, sources);
-  checkConsistency(complete, entriesOf(treeAt(declared, 'services')), problems);
+  problems.count('model', { file: merged.origin.file }, sizeOf(complete));
+  checkConsistency(complete, services, problems);
   const tree = withoutUnused(complete);
+  const usesOf = (name: string): VariableUses =>
+    variableUses(name, { tree, declared }, found, sources);
+  // Tracing the variables counts towards the limit, so it cannot wait until a caller asks.
+  const uses = new Map(services.keys().map((name) => [name, usesOf(name)]));
   return {
     model: presentTree(tree, project, problems) as unknown as ComposeModel,
     directory: found.directory,
     isNamedByFolder: found.isNamedByFolder,
-    builtImages: [...entriesOf(treeAt(declared, 'services')).values()].flatMap(
+    builtImages: [...services.values()].flatMap(
       (one) => (treeAt(one, 'build') && textAt(one, 'image')) ?? [],
     ),
     names: dnsNames(declared, found.name),
     locate: (path) => placeOf(nearestOrigin(tree, path), host),
     isAnchor: (path) => treeAt(tree, ...path)?.origin.isAnchor === true,
     variable: (name) => found.variables(name) ?? assembly.includedVariables.get(name),
-    variableUses: (name) => variableUses(name, { tree, declared }, found, sources),
+    variableUses: (name) => uses.get(name) ?? usesOf(name),
     conflicts: variableConflicts(declared, found, sources),
     isRelativeSource: (path) => assembly.relativeSources.has(path),
-    writtenSources: [...entriesOf(treeAt(declared, 'services')).values()]
+    writtenSources: [...services.values()]
       .flatMap((service) => itemsOf(treeAt(service, 'volumes')))
       .filter((mount) => textAt(mount, 'read_only') !== 'true')
       .flatMap((mount) => textAt(mount, 'source') ?? []),

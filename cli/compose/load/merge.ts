@@ -1,5 +1,5 @@
 import { childShape, distinct, free, type Shape } from './shape.ts';
-import { isList, isMapping, mapChildren, type Tree, withEntry } from './tree.ts';
+import { isList, isMapping, mapChildren, type Tree } from './tree.ts';
 
 /** Merges the long form of a later file, or of a service that extends another, into an earlier one. */
 export function mergeTrees(earlier: Tree | undefined, later: Tree, shape: Shape): Tree {
@@ -36,11 +36,10 @@ export function laterWins(_: Tree, later: Tree): Tree {
 
 /** Removes the effect of `!reset` and `!override` on further merges, and the keys that were reset. */
 export function settled(tree: Tree): Tree {
-  const resetKeys: string[] = [];
-  let result = mapChildren(tree, (child, key) => {
-    if (child.replaces === true && child.value === undefined) resetKeys.push(key);
-    return settled(child);
-  });
-  for (const key of resetKeys) result = withEntry(result, key, undefined);
+  let kept: Map<string, Tree> | undefined;
+  if (isMapping(tree.value))
+    for (const [key, { replaces, value }] of tree.value)
+      if (replaces === true && value === undefined) (kept ??= new Map(tree.value)).delete(key);
+  const result = mapChildren(kept ? { ...tree, value: kept } : tree, settled);
   return result.replaces === true ? { ...result, replaces: false } : result;
 }

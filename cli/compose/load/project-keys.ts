@@ -122,6 +122,8 @@ export const project: Shape = {
     name: text,
     include: listOf(include),
     services: kept(section(service)),
+    // A deploy refuses jobs, so their keys are not checked.
+    jobs: section(free),
     networks: { entry: network },
     volumes: section(volume),
     secrets: section(resource({ ...fileFields, driver: text, driver_opts: options })),

@@ -39,6 +39,7 @@ import {
   localPath,
   mappingOrList,
   matching,
+  microseconds,
   oneOf,
   oneOrMore,
   options,
@@ -50,6 +51,7 @@ import {
   variables,
   withShortForm,
 } from './values.ts';
+import { integerValue } from './yaml-scalars.ts';
 
 const texts = listOf(text);
 const names = setOf(text);
@@ -77,14 +79,13 @@ const extraHosts: Shape = {
   forms: 'a mapping or a list',
   expand: (tree, { problems }) => {
     if (!isList(tree.value)) return tree;
-    const hosts = new Map<string, Tree>();
+    const hosts = new Map<string, Tree & { readonly value: Tree[] }>();
     for (const { value, origin } of tree.value) {
       if (value === undefined) continue;
       const host = problems.attempt(origin, () => parseHost(isScalar(value) ? String(value) : ''));
       if (host === undefined) continue;
-      const earlier = hosts.get(host[0])?.value;
-      const added = host[1].map((address) => treeOf(address, origin));
-      hosts.set(host[0], { origin, value: [...(isList(earlier) ? earlier : []), ...added] });
+      const addresses = hosts.getOrInsert(host[0], { origin, value: [] }).value;
+      for (const address of host[1]) addresses.push(treeOf(address, origin));
     }
     return { ...tree, value: hosts };
   },
@@ -160,7 +161,7 @@ const deviceRequest: Shape = {
     count: {
       scalar: (value) => {
         if (/^all$/i.test(String(value))) return -1;
-        return /^-?\d+$/.test(String(value))
+        return /^[-+]?\d+$/.test(String(value))
           ? Number(value)
           : refuse('it must be a number or "all"');
       },
@@ -225,14 +226,10 @@ const deploy: Shape = {
   },
 };
 
-const hookFields = {
-  command,
-  user: text,
-  privileged: flag,
-  working_dir: text,
-  environment: variables,
+const hook: Shape = {
+  fields: { command, user: text, privileged: flag, working_dir: text, environment: variables },
+  required: ['command'],
 };
-const hook: Shape = { fields: hookFields, required: ['command'] };
 
 const develop: Shape = {
   isNullable: true,
@@ -276,7 +273,12 @@ const port: Shape = {
         value === '' || isAddress(String(value)) ? value : refuse('it must be an IP address'),
     },
     target: integerIn(1, 65_535),
-    published: anyText,
+    published: {
+      scalar: (value) =>
+        /^(?:\d+(?:-\d+)?)?$/.test(String(value).trim())
+          ? String(value)
+          : refuse('it must be a port or a range of ports'),
+    },
     protocol: text,
     app_protocol: text,
   },
@@ -331,6 +333,7 @@ const attachment: Shape = {
     driver_opts: options,
     priority: integer,
     gw_priority: integer,
+    use_service_name_alias: kept(flag),
   },
 };
 
@@ -366,68 +369,135 @@ const logging: Shape = {
   },
 };
 
+/** Unlike a file's mode, it is octal only with a leading zero, also as text. */
+const umask: Shape = {
+  scalar: (value) =>
+    Number(integerValue(String(value)) ?? refuse('it must be a mask such as 0027')),
+  isNullable: true,
+  keepsZero: true,
+};
+
 const envFile = withShortForm(
   { fields: { path, format: oneOf('raw'), required: kept(flag) }, required: ['path'] },
   (file) => ({ path: file }),
 );
 
+/** The keys that a service shares with a container of `pre_start`. */
+const containerFields: Readonly<Record<string, Shape>> = {
+  annotations: labels,
+  blkio_config: {
+    fields: {
+      device_read_bps: blockRates,
+      device_read_iops: blockRates,
+      device_write_bps: blockRates,
+      device_write_iops: blockRates,
+      weight: count,
+      weight_device: blockDevices({ weight: kept(count) }),
+    },
+  },
+  cap_add: names,
+  cap_drop: names,
+  cgroup: oneOf('host', 'private'),
+  cgroup_parent: text,
+  command,
+  configs: fileUses(''),
+  cpu_count: count,
+  cpu_percent: decimal,
+  cpu_period: microseconds,
+  cpu_quota: microseconds,
+  cpu_rt_period: microseconds,
+  cpu_rt_runtime: microseconds,
+  cpu_shares: integer,
+  cpus: decimal,
+  cpuset: text,
+  credential_spec: { fields: { config: text, file: text, registry: text } },
+  device_cgroup_rules: names,
+  devices: {
+    item: withShortForm(
+      { fields: { source: text, target: text, permissions: text }, required: ['source'] },
+      parseDevice,
+    ),
+    identity: (device) => textAt(device, 'target') ?? textAt(device, 'source'),
+  },
+  dns: oneOrMore({ ...names, present: (list) => (list as string[]).filter(Boolean) }),
+  dns_opt: names,
+  dns_search: oneOrMore(names),
+  domainname: text,
+  entrypoint: command,
+  env_file: oneOrMore({ item: envFile, identity: (file) => textAt(file, 'path') }),
+  environment: variables,
+  extra_hosts: extraHosts,
+  gpus: withShortForm(listOf(deviceRequest), (word) =>
+    word === 'all' ? [{}] : refuse('it must be "all" or a list'),
+  ),
+  group_add: setOf(anyText),
+  hostname: text,
+  image: text,
+  init: kept(flag),
+  ipc: text,
+  isolation: text,
+  label_file: oneOrMore(listOf(path)),
+  labels,
+  logging,
+  mac_address: text,
+  mem_limit: bytes,
+  mem_reservation: bytes,
+  mem_swappiness: bytes,
+  memswap_limit: bytes,
+  models: mappingOrList(
+    { isNullable: true, fields: { endpoint_var: text, model_var: text } },
+    (name) => [name, null],
+  ),
+  network_mode: text,
+  networks: mappingOrList(attachment, (name) => [name, null]),
+  oom_kill_disable: flag,
+  oom_score_adj: integerIn(-1000, 1000),
+  pid: { ...text, isNullable: true },
+  pids_limit: integer,
+  platform: text,
+  privileged: flag,
+  pull_policy: {
+    ...matching(
+      /^(?:always|never|build|if_not_present|missing|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/,
+      'always, never, missing, build, daily, weekly, or an interval such as every_12h',
+    ),
+    present: (policy) => (policy === 'if_not_present' ? 'missing' : policy),
+  },
+  pull_refresh_after: text,
+  read_only: flag,
+  runtime: text,
+  secrets: fileUses('/run/secrets'),
+  security_opt: names,
+  shm_size: bytes,
+  stop_grace_period: duration,
+  stop_signal: text,
+  storage_opt: options,
+  sysctls: labels,
+  tmpfs: oneOrMore({ item: text, identity: (item) => textAt(item)?.split('=', 1)[0] }),
+  ulimits,
+  umask,
+  use_api_socket: flag,
+  user: text,
+  userns_mode: text,
+  uts: text,
+  volumes: { item: withShortForm(mount, parseMount), identity: (item) => textAt(item, 'target') },
+  volumes_from: names,
+  working_dir: text,
+};
+
 export const service: Shape = {
   defaults: { command: null, entrypoint: null },
   fields: {
-    annotations: labels,
+    ...containerFields,
     attach: kept(flag),
-    blkio_config: {
-      fields: {
-        device_read_bps: blockRates,
-        device_read_iops: blockRates,
-        device_write_bps: blockRates,
-        device_write_iops: blockRates,
-        weight: count,
-        weight_device: blockDevices({ weight: kept(count) }),
-      },
-    },
     build,
-    cap_add: names,
-    cap_drop: names,
-    cgroup: oneOf('host', 'private'),
-    cgroup_parent: text,
-    command,
-    configs: fileUses(''),
     container_name: matching(/[a-zA-Z0-9][\w.-]/, 'a name of two or more letters, digits or _.-'),
-    cpu_count: count,
-    cpu_percent: decimal,
-    cpu_period: integer,
-    cpu_quota: integer,
-    cpu_rt_period: integer,
-    cpu_rt_runtime: integer,
-    cpu_shares: integer,
-    cpus: decimal,
-    cpuset: text,
-    credential_spec: { fields: { config: text, file: text, registry: text } },
     depends_on: mappingOrList(dependency, (name) => [
       name,
       { condition: 'service_started', required: true },
     ]),
     deploy,
     develop,
-    device_cgroup_rules: names,
-    devices: {
-      item: withShortForm(
-        {
-          fields: { source: text, target: text, permissions: text },
-          required: ['source', 'target'],
-        },
-        parseDevice,
-      ),
-      identity: (device) => textAt(device, 'target'),
-    },
-    dns: oneOrMore({ ...names, present: (list) => (list as string[]).filter(Boolean) }),
-    dns_opt: names,
-    dns_search: oneOrMore(names),
-    domainname: text,
-    entrypoint: command,
-    env_file: oneOrMore({ item: envFile, identity: (file) => textAt(file, 'path') }),
-    environment: variables,
     expose: setOf(anyText),
     extends: withShortForm(
       { fields: { service: text, file: path }, required: ['service'] },
@@ -436,37 +506,8 @@ export const service: Shape = {
       }),
     ),
     external_links: names,
-    extra_hosts: extraHosts,
-    gpus: withShortForm(listOf(deviceRequest), (word) =>
-      word === 'all' ? [{}] : refuse('it must be "all" or a list'),
-    ),
-    group_add: setOf(anyText),
     healthcheck,
-    hostname: text,
-    image: text,
-    init: kept(flag),
-    ipc: text,
-    isolation: text,
-    label_file: oneOrMore(listOf(path)),
-    labels,
     links: names,
-    logging,
-    mac_address: text,
-    mem_limit: bytes,
-    mem_reservation: bytes,
-    mem_swappiness: bytes,
-    memswap_limit: bytes,
-    models: mappingOrList(
-      { isNullable: true, fields: { endpoint_var: text, model_var: text } },
-      (name) => [name, null],
-    ),
-    network_mode: text,
-    networks: mappingOrList(attachment, (name) => [name, null]),
-    oom_kill_disable: flag,
-    oom_score_adj: integerIn(-1000, 1000),
-    pid: { ...text, isNullable: true },
-    pids_limit: integer,
-    platform: text,
     ports: {
       item: withShortForm(port, parsePorts),
       identity: (item) =>
@@ -479,45 +520,18 @@ export const service: Shape = {
     },
     post_start: listOf(hook),
     pre_start: listOf({
-      fields: { ...hookFields, image: text, per_replica: flag },
+      fields: { ...containerFields, per_replica: flag },
       defaults: { command: null },
     }),
     pre_stop: listOf(hook),
-    privileged: flag,
     profiles: names,
     provider: {
       fields: { type: text, options: { entry: oneOrMore(listOf(anyText)) } },
       required: ['type'],
     },
-    pull_policy: {
-      ...matching(
-        /always|never|build|if_not_present|missing|refresh|daily|weekly|every_\d+[wdhms]/,
-        'always, never, missing, build, daily, weekly, or an interval such as every_12h',
-      ),
-      present: (policy) => (policy === 'if_not_present' ? 'missing' : policy),
-    },
-    pull_refresh_after: text,
-    read_only: flag,
     restart: text,
-    runtime: text,
     scale: kept(count),
-    secrets: fileUses('/run/secrets'),
-    security_opt: names,
-    shm_size: bytes,
     stdin_open: flag,
-    stop_grace_period: duration,
-    stop_signal: text,
-    storage_opt: options,
-    sysctls: labels,
-    tmpfs: oneOrMore({ item: text, identity: (item) => textAt(item)?.split('=', 1)[0] }),
     tty: flag,
-    ulimits,
-    use_api_socket: flag,
-    user: text,
-    userns_mode: text,
-    uts: text,
-    volumes: { item: withShortForm(mount, parseMount), identity: (item) => textAt(item, 'target') },
-    volumes_from: names,
-    working_dir: text,
   },
 };

@@ -70,6 +70,7 @@ export function childShape({ fields, entry, isFree }: Shape, key: string): Shape
 /** Checks `tree`, reports its errors, and returns its long form. */
 export function readTree(tree: Tree, shape: Shape, reading: Reading): Tree {
   if (tree.value === undefined || shape.isFree === true) return tree;
+  reading.problems.count('read', tree.origin, 1);
   const value = reading.problems.attempt(tree.origin, () => {
     const long = shape.expand?.(tree, reading) ?? tree;
     if (isScalar(tree.value) && isList(long.value) && shape.fields !== undefined)

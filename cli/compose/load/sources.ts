@@ -2,7 +2,15 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { decodeLossily, decodeText } from '../../../common/pure/text/text.ts';
 import { readDotenv } from './dotenv.ts';
 import type { Variables } from './interpolate.ts';
-import { itemsOf, type Origin, Problems, refuse, type Tree, type VariableRead } from './tree.ts';
+import {
+  itemsOf,
+  type Origin,
+  Problems,
+  refuse,
+  textSize,
+  type Tree,
+  type VariableRead,
+} from './tree.ts';
 import { parseYaml } from './yaml-tree.ts';
 
 /** The user's machine, as the loader sees it. */
@@ -58,10 +66,14 @@ export class Sources {
 
   /** The documents of a YAML file. Undefined after an error. */
   documents(file: FileReference): readonly Tree[] | undefined {
-    const text = this.#text(file);
-    if (text !== undefined && !this.#documents.has(file.path))
-      this.#documents.set(file.path, parseYaml(text, file.path, this.problems));
-    return this.#documents.get(file.path);
+    const { path } = file;
+    const text = this.#documents.has(path) ? undefined : this.#text(file);
+    if (text !== undefined)
+      this.#documents.set(
+        path,
+        this.problems.bounded(() => parseYaml(text, path, this.problems)),
+      );
+    return this.#documents.get(path);
   }
 
   /** True if the file's text matches all patterns. That is much faster than parsing it. */
@@ -85,11 +97,13 @@ export class Sources {
     values: Map<string, string> = new Map(),
     origins?: Map<string, Pick<Origin, 'reads' | 'envFile'>>,
   ): Map<string, string> {
-    for (const file of files) {
+    const add = (file: (typeof files)[number]): void => {
       const { path } = file;
       const stored = this.#standIns(path);
       const isAbsent = stored.size > 0 && !this.host.isFile(path);
       const text = isAbsent ? '' : (this.#text(file, decodeLossily) ?? '');
+      const size = stored.size + textSize(text) + text.split('\n').length / 10;
+      this.problems.count('env', file.origin ?? { file: path }, size);
       const winners = this.dotenvs.get(path) === 'stored' ? stored : undefined;
       for (const [name, value] of stored) {
         values.set(name, value);
@@ -114,7 +128,8 @@ export class Sources {
           values.set(name, winner);
         }
       }
-    }
+    };
+    this.problems.bounded(() => files.forEach(add));
     return values;
   }
 

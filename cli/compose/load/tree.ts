@@ -131,7 +131,42 @@ export function refuse(message: string): never {
   throw new ShoalError('invalidArgument', message);
 }
 
-/** Collects the errors and warnings of one run. */
+/** Parsing a value takes several times as long as copying it. */
+const written = { max: 50_000, text: 'the Compose files have more than 50,000 keys and values' };
+const expanded = {
+  max: 200_000,
+  text: 'with its aliases, variables, includes, extends and env files expanded, the project has more than 200,000 values or 20 MB of text',
+};
+const charactersPerValue = 100;
+const errorsMax = 200;
+
+/** The steps of loading in which a project can grow. Each is counted by itself. */
+type Step =
+  | 'parse'
+  | 'text'
+  | 'alias'
+  | 'env'
+  | 'copy'
+  | 'substitute'
+  | 'read'
+  | 'merge'
+  | 'merged'
+  | 'model'
+  | 'trace';
+
+/** The number of values that a text counts as. */
+export function textSize(text: unknown): number {
+  return typeof text === 'string' ? text.length / charactersPerValue : 0;
+}
+
+export function sizeOf({ value }: Tree): number {
+  let size = 1 + textSize(value);
+  if (isList(value)) for (const item of value) size += sizeOf(item);
+  if (isMapping(value)) value.forEach((child, key) => (size += textSize(key) + sizeOf(child)));
+  return size;
+}
+
+/** Collects the errors and warnings of one run, and ends a run that exceeds the limits. */
 export class Problems {
   readonly errors: Diagnostic[] = [];
   readonly warnings: Diagnostic[] = [];
@@ -140,9 +175,38 @@ export class Problems {
   /** The variables whose `${NAME:?}` has failed. */
   readonly missing: Set<string> = new Set();
   readonly #seen = new Set<string>();
+  readonly #counts = new Map<Step, number>();
+  #errorsLeft = errorsMax;
+  #isBounded = false;
 
   error(origin: Origin | undefined, message: string): void {
-    this.#add(this.errors, origin, message);
+    if (this.#errorsLeft > 0) this.#add(this.errors, origin, message);
+    this.#errorsLeft -= 1;
+    if (this.#errorsLeft <= 0 && this.#isBounded) throw new ShoalError('cancelled', message);
+  }
+
+  /** Counts `size` values. Beyond the limit, records the run's last error. */
+  count(step: Step, origin: Origin | undefined, size: number): void {
+    const total = (this.#counts.get(step) ?? 0) + size;
+    this.#counts.set(step, total);
+    const { max, text } = step === 'parse' ? written : expanded;
+    if (total <= max) return;
+    this.#errorsLeft = Math.min(this.#errorsLeft, 1);
+    this.error(origin, text);
+  }
+
+  /** Runs `load`. After the last error that a run may have, the outermost call returns undefined at once. */
+  bounded<Result>(load: () => Result): Result | undefined {
+    if (this.#isBounded) return load();
+    this.#isBounded = true;
+    try {
+      return load();
+    } catch (error) {
+      if (isShoalError(error, 'cancelled')) return undefined;
+      throw error;
+    } finally {
+      this.#isBounded = false;
+    }
   }
 
   warn(origin: Origin | undefined, message: string): void {

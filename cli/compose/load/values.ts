@@ -46,11 +46,15 @@ export function oneOf(...words: string[]): Shape {
   };
 }
 
+/** Reads a boolean in any spelling that Compose accepts. */
+export function flagOf(value: unknown): boolean | undefined {
+  const word = typeof value === 'string' || typeof value === 'boolean' ? String(value) : '';
+  if (/^(?:true|yes|y|on)$/i.test(word)) return true;
+  return /^(?:false|no|n|off)$/i.test(word) ? false : undefined;
+}
+
 export const flag: Shape = {
-  scalar: (value) => {
-    if (/^(?:true|yes|y|on)$/i.test(String(value))) return true;
-    return /^(?:false|no|n|off)$/i.test(String(value)) ? false : refuse('it must be true or false');
-  },
+  scalar: (value) => flagOf(value) ?? refuse('it must be true or false'),
 };
 
 export function integerIn(min: number, max: number): Shape {
@@ -76,7 +80,7 @@ export const decimal: Shape = {
 
 export const bytes: Shape = {
   scalar: (value) => {
-    const amount = String(value).replace(/^\./, '0.');
+    const amount = String(value).replace(/^\+?[\d.]+(?:e[-+]?\d+)?/i, (all) => String(Number(all)));
     const size = amount === '-1' ? -1 : parseByteSize(amount);
     return size ?? refuse('it must be a size such as 512m or 2g');
   },
@@ -86,7 +90,7 @@ export const bytes: Shape = {
 export const duration: Shape = {
   scalar: (value) =>
     formatDuration(
-      parseDuration(String(value)) ??
+      parseDuration(String(value).replace(/^\+/, '').replaceAll('\u03BC', 'u')) ??
         refuse('it must be a duration with a unit, such as 30s or 1m30s'),
     ),
 };
@@ -94,10 +98,18 @@ export const duration: Shape = {
 /** A duration for which zero is the same as none. */
 export const period: Shape = { ...duration, present: (value) => (value === '0s' ? '' : value) };
 
-/** Permission bits. Text is octal, with or without a leading zero. */
+/** A number of microseconds, which may be written as a duration. */
+export const microseconds: Shape = {
+  scalar: (value) =>
+    /^[-+]?\d+$/.test(String(value))
+      ? Number(value)
+      : (parseDuration(String(value)) ?? refuse('it must be a number or a duration')) / 1000,
+};
+
+/** Permission bits. Text is octal, with or without a leading zero, unless it starts with `0x` or `0b`. */
 export const fileMode: Shape = {
   scalar: (value) => {
-    const mode = typeof value === 'string' ? integerValue(`0${value.replace(/^0o/, '')}`) : value;
+    const mode = typeof value === 'string' ? integerValue(value.replace(/^(?=[1-9])/, '0')) : value;
     return typeof mode === 'bigint' && mode >= 0n
       ? Number(mode)
       : refuse('it must be an octal mode such as 0440');

@@ -1,7 +1,15 @@
 // Which variables a loaded project uses, and where they conflict with the stored ones.
 import type { Discovery } from './discover.ts';
 import type { Sources } from './sources.ts';
-import { entriesOf, itemsOf, textAt, type Tree, treeAt, type VariableRead } from './tree.ts';
+import {
+  entriesOf,
+  itemsOf,
+  textAt,
+  textSize,
+  type Tree,
+  treeAt,
+  type VariableRead,
+} from './tree.ts';
 import { usesOf } from './uses.ts';
 
 export interface VariableUses {
@@ -19,17 +27,23 @@ export function variableUses(
   name: string,
   { tree, declared }: Record<'tree' | 'declared', Tree>,
   { directory, variables }: Discovery,
-  { host, derived, filled, dotenvs }: Sources,
+  { host, derived, filled, dotenvs, problems }: Sources,
 ): VariableUses {
   const service = treeAt(tree, 'services', name);
   const reads = new Map<string, VariableUses['reads'][number]>();
-  const add = (read: VariableRead, key: string): void => {
-    const id = [key, read.name, read.fallback, read.value === undefined].join();
-    if (reads.has(id) || read.name === 'PWD') return;
-    reads.set(id, { ...read, key });
-    for (const inner of derived.get(`${read.name}=${read.value}`) ?? []) add(inner, key);
+  const add = (first: VariableRead, key: string): void => {
+    const pending = [first];
+    for (let read = pending.pop(); read !== undefined; read = pending.pop()) {
+      const id = [key, read.name, read.fallback, read.value === undefined].join();
+      problems.count('trace', service?.origin, 0.5 + textSize(id) + textSize(read.value) / 2);
+      if (reads.has(id) || read.name === 'PWD') continue;
+      reads.set(id, { ...read, key });
+      for (const inner of derived.get(`${read.name}=${read.value}`)?.toReversed() ?? [])
+        pending.push(inner);
+    }
   };
   const visit = (part: Tree | undefined, key: string): void => {
+    problems.count('trace', service?.origin, 0.1);
     for (const read of part?.origin.reads ?? []) add(read, key);
     for (const item of itemsOf(part)) visit(item, key);
     for (const [field, child] of entriesOf(part)) visit(child, key ? `${key}.${field}` : field);

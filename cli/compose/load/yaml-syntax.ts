@@ -1,8 +1,11 @@
 // Parses YAML with the leniency of Compose's parser, which accepts some text that the standard forbids.
 import {
+  Composer,
+  type CST,
   type Document,
+  Lexer,
   LineCounter,
-  parseAllDocuments,
+  Parser,
   type Scalar,
   visit,
   type YAMLError,
@@ -17,9 +20,12 @@ export interface ParsedYaml {
   readonly errors: readonly YAMLError[];
 }
 
+/** Sees each token and its depth before any recursion does, and throws to end the parsing. */
+type TokenCheck = (token: string, depth: number) => void;
+
 /** Scalars stay text, and merge keys and aliases unresolved. */
-export function parseLeniently(text: string): ParsedYaml {
-  const original = parse(text);
+export function parseLeniently(text: string, check: TokenCheck): ParsedYaml {
+  const original = parse(text, check);
   let parsed = original;
   let current = text;
   for (let spent = 0; parsed.errors.length > 0; spent += current.length) {
@@ -27,7 +33,7 @@ export function parseLeniently(text: string): ParsedYaml {
     const repaired = repairs.find((candidate) => candidate !== undefined);
     if (repaired === undefined || spent > repairCharactersMax) return original;
     current = repaired;
-    parsed = parse(current);
+    parsed = parse(current, check);
   }
   return parsed;
 }
@@ -61,14 +67,18 @@ function lineOfError({ documents, lines }: ParsedYaml, { message, pos }: YAMLErr
   return lines.linePos(at).line;
 }
 
-function parse(text: string): ParsedYaml {
+function parse(text: string, check: TokenCheck): ParsedYaml {
   const lines = new LineCounter();
-  const documents = parseAllDocuments(text, {
-    schema: 'failsafe',
-    lineCounter: lines,
-    uniqueKeys: false,
-    prettyErrors: false,
-  });
+  lines.addNewLine(0);
+  const parser = new Parser(lines.addNewLine);
+  const syntax: CST.Token[] = [];
+  for (const token of new Lexer().lex(text)) {
+    syntax.push(...parser.next(token));
+    // The stack also holds the document and a scalar.
+    check(token, parser.stack.length - 2);
+  }
+  const composer = new Composer({ schema: 'failsafe', uniqueKeys: false });
+  const documents = [...composer.compose([...syntax, ...parser.end()])];
   const errors = documents
     .flatMap((document) => document.errors)
     .filter(({ message }) => !message.startsWith('Comments must be separated'));

@@ -13,18 +13,31 @@ import {
 } from 'yaml';
 
 import { suggestion } from './suggestion.ts';
-import { isList, isMapping, type Origin, type Problems, refuse, type Tree } from './tree.ts';
+import {
+  isList,
+  isMapping,
+  type Origin,
+  type Problems,
+  refuse,
+  textSize,
+  type Tree,
+} from './tree.ts';
 import { plainValue } from './yaml-scalars.ts';
 import { describeError, parseLeniently } from './yaml-syntax.ts';
 
-/** The limit of one file after its aliases are expanded. Long text counts as several values. */
-const valuesMax = 200_000;
-const charactersPerValue = 100;
 const depthMax = 100;
+const tooDeep = `it is nested more than ${depthMax} levels deep`;
 
 /** Parses the documents of a YAML file and expands aliases and merge keys. Undefined after an error of syntax. */
 export function parseYaml(text: string, file: string, problems: Problems): Tree[] | undefined {
-  const parsed = parseLeniently(text);
+  const check = (token: string, depth: number): void => {
+    if (depth > depthMax) refuse(tooDeep);
+    // A line `KEY: VALUE` has three tokens, and five of white space and the lexer's marks.
+    problems.count('text', { file }, textSize(token));
+    problems.count('parse', { file }, /^[^\s\p{Cc}#]/u.test(token) ? 0.5 : 0.08);
+  };
+  const parsed = problems.attempt({ file }, () => parseLeniently(text, check));
+  if (parsed === undefined) return undefined;
   // Later errors of syntax mostly follow from the first.
   const {
     documents,
@@ -51,7 +64,6 @@ class Expansion {
   readonly #expanding = new Set<Alias>();
   /** The expanded size of each anchored node. */
   readonly #sizes = new Map<Node, number>();
-  #values = 0;
   #depth = 0;
 
   constructor(file: string, lines: LineCounter, problems: Problems) {
@@ -63,9 +75,7 @@ class Expansion {
   expand(document: Document): Tree | undefined {
     const origin = { file: this.#file, line: this.#lineOf(document.contents), key: '' };
     return this.#problems.attempt({ file: this.#file }, () => {
-      this.#values += this.#measure(document.contents);
-      if (this.#values > valuesMax)
-        refuse(`with its aliases expanded, it has more than ${valuesMax} values`);
+      this.#problems.count('alias', { file: this.#file }, this.#measure(document.contents));
       return this.#convert(document.contents, origin);
     });
   }
@@ -91,7 +101,7 @@ class Expansion {
     }
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, node);
     let size = 1;
-    if (isScalar(node)) size += (node.source?.length ?? 0) / charactersPerValue;
+    if (isScalar(node)) size += textSize(node.source);
     else for (const item of node.items) size += this.#measure(item);
     if (node.anchor !== undefined) this.#sizes.set(node, size);
     return size;
@@ -119,7 +129,7 @@ class Expansion {
         replaces,
       };
     }
-    if (this.#depth >= depthMax) refuse(`it is nested more than ${depthMax} levels deep`);
+    if (this.#depth >= depthMax) refuse(tooDeep);
     this.#depth += 1;
     const value = isMap(node) ? this.#entries(node, origin) : this.#items(node.items, origin);
     this.#depth -= 1;
@@ -136,7 +146,7 @@ class Expansion {
 
   #entries(map: YAMLMap, parent: Origin): Map<string, Tree> {
     const entries = new Map<string, Tree>();
-    const inherited: Tree[] = [];
+    const inherited: (readonly Tree[])[] = [];
     for (const pair of map.items) {
       const keyNode = isAlias(pair.key) ? this.#targets.get(pair.key) : pair.key;
       const place = { file: parent.file, line: this.#lineOf(pair.key), key: parent.key };
@@ -148,7 +158,7 @@ class Expansion {
 
       if (name === '<<' && keyNode.type === 'PLAIN') {
         const merged = this.#convert(pair.value, place);
-        inherited.push(...(isList(merged.value) ? merged.value : [merged]));
+        inherited.push(isList(merged.value) ? merged.value : [merged]);
         continue;
       }
       const origin = { ...place, key: parent.key === '' ? name : `${parent.key}.${name}` };
@@ -159,7 +169,7 @@ class Expansion {
         entries.set(name, isAnchor ? { ...tree, origin: { ...tree.origin, isAnchor } } : tree);
       } else this.#problems.error(origin, `the key is already set in line ${first}`);
     }
-    for (const { value, origin } of inherited) {
+    for (const { value, origin } of inherited.flat()) {
       if (isMapping(value)) {
         for (const [name, child] of value) if (!entries.has(name)) entries.set(name, child);
       } else if (value !== undefined)
@@ -170,6 +180,7 @@ class Expansion {
 
   /** True if an alias copies some of an entry. The alias that is being expanded does not count. */
   #isCopied(key: Node, value: unknown): boolean {
+    this.#problems.count('alias', { file: this.#file }, this.#targets.size / 100);
     const start = key.range?.[0] ?? 0;
     const end = (isNode(value) ? value : key).range?.[1] ?? 0;
     return [...this.#targets].some(

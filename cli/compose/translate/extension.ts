@@ -3,10 +3,12 @@ import { containerPathOf } from '../../../common/pure/volumes/image-volumes.ts';
 import { labelOfKey } from '../../../common/pure/labels/label-keys.ts';
 import {
   disposableLabel,
+  isAllowedWord,
   labelRule,
   serviceLabels,
   standbyLabel,
 } from '../../../common/pure/labels/labels.ts';
+import { flagOf } from '../load/values.ts';
 import type { Place } from './findings.ts';
 import {
   makesRoute,
@@ -50,10 +52,9 @@ export function readExtension(given: unknown, place: Place): Extension {
   for (const [label, value] of labelsAt(given, [], place)) labels.set(label, value);
   const disposable = disposablePaths(given['mounts'], place.at('mounts'));
   if (disposable.length > 0) labels.set(disposableLabel, disposable.join(','));
-  const { templates = false } = given;
-  if (!['true', 'false'].includes(JSON.stringify(templates).replaceAll('"', '')))
-    place.at('templates').refused('it must be true or false');
-  return { labels, hasTemplates: templates === true || templates === 'true' };
+  const hasTemplates = flagOf(given['templates'] ?? false);
+  if (hasTemplates === undefined) place.at('templates').refused('it must be true or false');
+  return { labels, hasTemplates: hasTemplates === true };
 }
 
 /** The labels for the value of `keys`, which stands at `place`. */
@@ -85,8 +86,15 @@ function labelsAt(value: unknown, keys: readonly string[], place: Place): [strin
     place.refused(near === undefined ? 'unknown key' : `unknown key: did you mean ${near}?`);
   } else if (items.some((item) => typeof item === 'object')) {
     place.refused('it must be a value or a list of values');
-  } else return [[label, items.join(',')]];
+  } else return [[label, wordOf(label, items.join(','))]];
   return [];
+}
+
+/** Turns a boolean such as `yes` into the label's word. A text that the label allows stays as deployed specs have it. */
+function wordOf(label: string, text: string): string {
+  if (isAllowedWord(label, text.trim().toLowerCase())) return text;
+  const word = String(flagOf(text));
+  return isAllowedWord(label, word) ? word : text;
 }
 
 /** Says what is wrong with a mapping at `key`, if its own keys are not the cause. */

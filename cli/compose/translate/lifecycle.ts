@@ -62,7 +62,10 @@ export function translateRestart({ service, place, labels }: ServiceScope, mode:
   const here = policy ? place.at('deploy', 'restart_policy') : place.at('restart');
   const [word = '', attempts] = (service.restart ?? '').split(':');
   const given = policy ? (policy.condition ?? 'any') : word;
-  if (!/^(?:|no|none|false|any|always|unless-stopped|on-failure)$/.test(given))
+  if (
+    !/^(?:|no|none|false|any|always|unless-stopped|on-failure)$/.test(given) ||
+    Number.isNaN(Number(attempts ?? 0))
+  )
     here.refused('it must be no, always, unless-stopped or on-failure[:ATTEMPTS]');
   const isNever = ['no', 'none', 'false'].includes(given) || (given === '' && mode.isJob);
   if (isNever) {

@@ -69,14 +69,14 @@ export function translateAttachments(scope: ServiceScope): JsonRecord[] {
   const vips: string[] = [];
   const attachments = Object.entries(service.networks ?? {}).map(([key, attachment]) => {
     const here = place.at('networks', key);
-    here.ignoreOthers(attachment, 'aliases ipv4_address');
+    here.ignoreOthers(attachment, 'aliases ipv4_address use_service_name_alias');
     const Target = objectName(model.networks?.[key]?.name ?? key);
     if (attachment?.ipv4_address !== undefined) {
       vips.push(`${Target}=${attachment.ipv4_address}`);
       here.at('ipv4_address').changed("the address is the service's VIP, not that of a container");
     }
     const names = [
-      ...namesOf(scope),
+      ...namesOf(scope).slice(attachment?.use_service_name_alias === false ? 1 : 0),
       ...linkNames(model, scope.name),
       ...(attachment?.aliases ?? []),
     ];
@@ -86,6 +86,7 @@ export function translateAttachments(scope: ServiceScope): JsonRecord[] {
   return attachments;
 }
 
+/** The first name is the service's. */
 function namesOf({ model, name, service }: ServiceScope): string[] {
   const { hostname } = service;
   return [

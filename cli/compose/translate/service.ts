@@ -61,6 +61,7 @@ const refusedKeys: Readonly<Record<string, readonly unknown[]>> = {
   credential_spec: [],
   use_api_socket: [],
   pre_start: [],
+  umask: [0o022],
 };
 
 /** The tag that a service runs, and that its build gets. */
@@ -181,7 +182,7 @@ function addLabels(
   if (!mode.isJob) labels.set(ComposeLabel.healthStartup, 'wait').set(ComposeLabel.ownName, 'true');
   const [onlyPort, ...morePorts] = new Set([
     ...(service.ports ?? []).map(({ target }) => String(target)),
-    ...(service.expose ?? []),
+    ...(service.expose ?? []).map((port) => port.replace(/^(\d+)(?:-\1)?(?:\/tcp)?$/i, '$1')),
   ]);
   for (const [name, route] of labelsByRoute(own))
     if (makesRoute(route) && /^\d+$/.test(onlyPort ?? '') && morePorts.length === 0)
@@ -192,7 +193,8 @@ function checkKeys({ service, place }: ServiceScope): void {
   const refused = Object.keys(refusedKeys);
   place.ignoreOthers(service, `${translatedKeys} ${harmlessKeys} ${refused.join(' ')}`);
   for (const [key, value] of Object.entries(service)) {
-    if (refused.includes(key) && isSet(value) && refusedKeys[key]?.includes(value) !== true)
+    const isGiven = value === 0 || isSet(value);
+    if (refused.includes(key) && isGiven && refusedKeys[key]?.includes(value) !== true)
       place.at(key).refused('it is not supported on a cluster');
   }
   if (/^(?:daily|weekly|every_|refresh)/.test(service.pull_policy ?? ''))

@@ -4,6 +4,7 @@ import { routeSecretsIn } from '../../../common/pure/routes/route-secret-name.ts
 import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
 import { suggestion } from '../load/suggestion.ts';
+import { flagOf } from '../load/values.ts';
 import { isMapping, isServiceKey, projectKeys, readExtension } from './extension.ts';
 import { translateFile, type FileKind } from './files.ts';
 import { isNearExtension, nearExtensionText, Place, type KeyFinding } from './findings.ts';
@@ -57,6 +58,12 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
   }
   for (const key of Object.keys(model).filter(isNearExtension))
     root.at(key).ignored(nearExtensionText);
+  for (const name of Object.keys(model.jobs ?? {}))
+    root
+      .at('jobs', name)
+      .refused(
+        'top-level jobs are not supported: make it a service with x-shoal.schedule, or one in a profile for "shoal compose run"',
+      );
   const logins = services.flatMap(([, service]) => loginsIn(labelsOf(service)));
   const groups = findGroups(model, facts);
   const settings = projectSettings(model, root.at('x-shoal'));
@@ -113,7 +120,8 @@ function projectSettings(
   const given = isMapping(written) ? written : {};
   if (given !== written) place.refused('it must be a mapping');
   refuseUnknownKeys(Object.keys(given), place);
-  const { checkpoint, 'checkpoint-timeout': timeout, 'checkpoint-pause': pause } = given;
+  const { 'checkpoint-timeout': timeout, 'checkpoint-pause': pause } = given;
+  const checkpoint = flagOf(given['checkpoint']) === false ? 'off' : given['checkpoint'];
   const limits = {
     CheckpointTimeoutSeconds: limitSeconds(timeout, place.at('checkpoint-timeout')),
     CheckpointPauseSeconds: limitSeconds(pause, place.at('checkpoint-pause')),

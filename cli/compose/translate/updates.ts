@@ -1,5 +1,6 @@
 import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import { parseUpdateSchedule } from '../../../common/pure/images/update-schedule.ts';
+import { flagOf } from '../load/values.ts';
 import type { ComposeModel } from '../model.ts';
 import type { Place } from './findings.ts';
 
@@ -49,7 +50,7 @@ function readKey(extension: unknown, place: Place): string | undefined {
   const value = (extension as { readonly updates?: unknown } | null | undefined)?.updates ?? '';
   if (value === '') return undefined;
   const text = typeof value === 'string' ? value.trim() : '';
-  const schedule = parseUpdateSchedule(value === false ? 'off' : text);
+  const schedule = parseUpdateSchedule(flagOf(value) === false ? 'off' : text);
   if (typeof schedule !== 'string') return schedule.mode === 'apply' ? text : schedule.mode;
   place.at('x-shoal', 'updates').refused(schedule);
   return undefined;

@@ -221,13 +221,20 @@ describe('errors', () => {
 
 describe('input without bounds is refused', () => {
   const levels = Array.from({ length: 40 }, (_, level) => level);
+  const tooLarge = 'expanded, the project has more than 200,000 values or 20 MB';
+  const lines = (length: number, line: (index: number) => string): string =>
+    Array.from({ length }, (_, index) => `${line(index)}\n`).join('');
+  const services = (count: number, keys: string): string =>
+    `services:\n${lines(count, (n) => `  s${n}: { image: a, ${keys} }`)}`;
+  const big = `BIG=${'x'.repeat(1_000_000)}\n`;
+  const base = `${web}    environment: [${lines(2000, (n) => `      V${n}=a,`)}    ]\n`;
 
   test.each<[string, string, SampleProject['files'], string]>([
     [
       'an alias bomb',
       `x-0: &a0 [a]\n${levels.map((n) => `x-${n + 1}: &a${n + 1} [*a${n}, *a${n}]`).join('\n')}`,
       {},
-      'with its aliases expanded',
+      tooLarge,
     ],
     ['an alias inside its anchor', `${web}x-a: &a [*a]`, {}, 'inside its own anchor'],
     ['deep nesting', `x-a: ${'['.repeat(200)}${']'.repeat(200)}`, {}, 'nested more than 100'],
@@ -260,8 +267,63 @@ describe('input without bounds is refused', () => {
       { '.env': `A=a\n${'A=$A$A\n'.repeat(40)}` },
       'longer than 1 MiB',
     ],
+    [
+      '10,000 brackets',
+      `x-a: ${'['.repeat(10_000)}${']'.repeat(10_000)}`,
+      {},
+      'nested more than 100',
+    ],
+    ['10,000 dashes', `x-a:\n  ${'- '.repeat(10_000)}a\n${web}`, {}, 'nested more than 100'],
+    [
+      'many written values',
+      `x-a: [${'a,'.repeat(60_000)}]`,
+      {},
+      'more than 50,000 keys and values',
+    ],
+    ['many services', services(1001, ''), {}, 'more than 1000 services'],
+    [
+      '20,000 variables of 1 MB',
+      web,
+      {
+        '.env': big,
+        'a.env': lines(20_000, (n) => `V${n}=$BIG`),
+        'compose.override.yaml': `${web}    env_file: a.env`,
+      },
+      tooLarge,
+    ],
+    ['a large variable in many keys', services(100, 'user: $BIG'), { '.env': big }, tooLarge],
+    [
+      'a large variable in many environments',
+      services(100, 'environment: [BIG]'),
+      { '.env': big },
+      tooLarge,
+    ],
+    [
+      'a long chain of variables in many services',
+      services(100, 'user: $V'),
+      { '.env': `V0=a\n${lines(20_000, (n) => `V${n + 1}=$V${n}`)}V=$V20000` },
+      tooLarge,
+    ],
+    ['a fan-out of extends', base + services(900, 'extends: web').slice(10), {}, tooLarge],
+    [
+      'a fan-out of extends to a file',
+      services(900, 'extends: { file: a.yaml, service: web }'),
+      { 'a.yaml': base },
+      tooLarge,
+    ],
+    ['a fan-out of env_file', services(900, 'env_file: a.env'), { 'a.env': big }, tooLarge],
+    ['ranges of ports', `${web}    ports: [${'1-65535,'.repeat(1000)}]`, {}, tooLarge],
     ['a large file', web + '#'.repeat(1024 * 1024), {}, 'larger than 1 MiB'],
   ])('%s', (_, text, others, message) => {
     expect(errorsOf(text, others)[0]).toContain(message);
+  });
+
+  test('but a large real project is not', () => {
+    const files = { 'a.env': lines(500, (n) => `# A setting.\nSETTING_${n}=some value`) };
+    expect(errorsOf(services(70, 'env_file: a.env'), files)).toEqual([]);
+  });
+
+  test('after 200 errors', () => {
+    expect(errorsOf(web + lines(1000, (n) => `    key${n}: 1`))).toHaveLength(200);
   });
 });
