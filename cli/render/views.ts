@@ -240,3 +240,13 @@ export function readInfo(value: Sparse<Info>): InfoView {
     warnings: swarm?.Warnings ?? [],
   };
 }
+
+/** The states of a task that no longer runs. */
+export const endedStates: ReadonlySet<string> = new Set([
+  'complete',
+  'failed',
+  'rejected',
+  'shutdown',
+  'orphaned',
+  'remove',
+]);

@@ -18,7 +18,7 @@ export interface ChangeArgs extends ProjectArgs {
 /** Like `findStack`. @throws CliError if only the folder names the stack, and another project has deployed it */
 export async function findOwnStack(
   context: CommandContext,
-  args: ProjectArgs & Pick<ChangeArgs, 'disk'>,
+  args: ProjectArgs & Pick<ChangeArgs, 'disk'> & { readonly remedy?: string },
   signal: AbortSignal,
 ): Promise<FoundStack> {
   const found = await findStack(context, args, signal);
@@ -31,7 +31,7 @@ export async function findOwnStack(
   const origin = [known.Remote, known.Path].filter(Boolean).join(', folder ');
   throw new CliError(
     printable(
-      `the stack ${found.name} was deployed from another project (${origin}); if you mean it, pass -p ${found.name}`,
+      `the stack ${found.name} was deployed from another project (${origin}); if you mean it, ${args.remedy ?? `pass -p ${found.name}`}`,
     ),
   );
 }

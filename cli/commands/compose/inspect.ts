@@ -5,7 +5,7 @@ import { hasStopMark } from '../../../proto/http/stop-start.ts';
 import { humanAgo } from '../../render/age.ts';
 import { renderList } from '../../render/format.ts';
 import { printable, printableLines } from '../../render/text.ts';
-import { type NodeView, readService, type TaskView } from '../../render/views.ts';
+import { endedStates, type NodeView, readService, type TaskView } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
 import { askList, isNotFound, listNodes, listTasks } from '../resources.ts';
 import { runStackLogs, type ServiceLogsFlags } from '../logs/logs.ts';
@@ -36,14 +36,6 @@ interface Replica {
 }
 
 const psFields = ['Name', 'Image', 'Service', 'Node', 'State', 'Status', 'Ports'];
-export const endedStates: ReadonlySet<string> = new Set([
-  'complete',
-  'failed',
-  'rejected',
-  'shutdown',
-  'orphaned',
-  'remove',
-]);
 
 /** Lists the newest task of each replica. As under Compose, those that have exited need `--all`. */
 export async function runComposePs(

@@ -7,7 +7,7 @@ import { type DeployArgs, runDeploy } from '../stacks/deploy.ts';
 import type { ChangeArgs } from './deployed.ts';
 import { getStack, type ProjectArgs } from './find-stack.ts';
 import { listTasks } from '../resources.ts';
-import { endedStates } from './inspect.ts';
+import { endedStates } from '../../render/views.ts';
 import type { ShipFlags } from './run-ship.ts';
 
 const activePollMs = 1000;

@@ -1,4 +1,4 @@
-// The verbs of `shoal env`. Only `export` prints a value.
+// The verbs of `shoal env`. Only `get` and `export` print values.
 import {
   checkVariableName,
   checkVariables,
@@ -134,6 +134,19 @@ export async function runEnvImport(
     context.err(
       'WARNING: a stored COMPOSE_PROJECT_NAME cannot choose the stack: put "name:" into the Compose file, or pass -p\n',
     );
+}
+
+export async function runEnvGet(
+  context: CommandContext,
+  args: EnvArgs,
+  signal: AbortSignal,
+): Promise<void> {
+  const [name = ''] = args.words;
+  decoded(() => checkVariableName(name));
+  const { Values } = await read(context, args, signal);
+  if (!Object.hasOwn(Values, name))
+    throw new CliError(`${name} is not stored for this stack; "shoal env ls" lists the names`);
+  context.out(`${Values[name]}\n`);
 }
 
 export async function runEnvExport(

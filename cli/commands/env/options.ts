@@ -39,6 +39,7 @@ function addVerbs(group: CliCommand, run: RunBody): void {
     '<variable...>',
     'NAME=VALUE, or a single NAME whose value is on standard input',
   );
+  add('get', 'runEnvGet', 'print the value of a stored variable').argument('<variable>', 'name');
   add('generate', 'runEnvGenerate', 'store random values, and never replace one')
     .argument('<variable...>', 'names')
     .option('--length <characters>', 'from 16 to 1024; 32 by default')

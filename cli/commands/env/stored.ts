@@ -82,6 +82,6 @@ export async function withGenerateHint(
 }
 
 /** A token that may not read the variables may not deploy either, and needs none for `ps` or `logs`. */
-function unlessForbidden(error: unknown): void {
+export function unlessForbidden(error: unknown): undefined {
   if (!(error instanceof DaemonError && error.status === 403)) throw error;
 }

@@ -5,6 +5,7 @@ import { printable } from '../../render/text.ts';
 const examples = `
 Examples:
   shoal help stack rollback     a command
+  shoal help quorum             a word of Shoal's output; "concepts" has them all
   shoal help service-down       a problem that "shoal status" shows
   shoal help volume-no-backup   a risk that "shoal risk ls" shows
   shoal help older-data         a question that a deploy or a rollback asks
@@ -17,7 +18,7 @@ export function addHelpVerb(program: Command, out: (text: string) => void): void
   const help: Command = program
     .helpCommand(false)
     .command('help')
-    .description('explain a command, a problem, a risk, a question or a key of x-shoal')
+    .description('explain a command, a concept, a problem, a risk, a question or a key of x-shoal')
     .argument(
       '[word...]',
       'a command or a name; problems, risks, questions and keys list the names',
@@ -31,16 +32,20 @@ export function addHelpVerb(program: Command, out: (text: string) => void): void
       const words = withoutDecoration(given);
       const [word] = words;
       if (word === undefined) return program.outputHelp();
-      const { explainWord, namesakesOf, unknownWord } = await import('./render/look-up.ts');
+      const { explainConcept, explainWord, namesakesOf, unknownWord } =
+        await import('./render/look-up.ts');
       const { command, unread } = descend(program, words);
       const name = words.join('-');
       // `help service down` means the problem, `help route tls` the key, and `help deploy shop` the command.
+      const concept = explainConcept(name);
       const texts = [
+        concept,
         commandsWith(program, name),
         explainWord(name) ?? explainWord(words.join('.')),
       ].filter((text) => text !== undefined);
       if (unread > 0 && texts.length > 0) return out(texts.join('\n'));
       if (command !== program) {
+        if (concept !== undefined) out(`${concept}\n`);
         command.outputHelp();
         if (command.parent === program) out(namesakesOf(word));
         return;

@@ -1,12 +1,27 @@
+import type { CommandContext } from '../context.ts';
 import type { ExecFlags } from './exec.ts';
 import type { CliCommand, RunBody } from '../../verbs.ts';
+
+const targetText =
+  "SERVICE for its first running task, SERVICE.SLOT or SERVICE.NODE; in a project's folder, the stack's prefix is optional";
+
+async function targetOf(
+  context: CommandContext,
+  given: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const host = (await import('../compose/platform/compose-host.ts')).folderHost();
+  const { projectDisk: disk } = await import('../stacks/platform/project-disk.ts');
+  const { projectTarget } = await import('./project-target.ts');
+  return await projectTarget(context, given, { host, disk }, signal);
+}
 
 /** Adds `exec` and `port-forward`. */
 export function addExecVerb(program: CliCommand, run: RunBody): void {
   program
     .command('exec')
     .description("run a command in a task on any node; exits with the command's code")
-    .argument('<service>', 'SERVICE for its first running task, SERVICE.SLOT or SERVICE.NODE')
+    .argument('<service>', targetText)
     .argument('[command...]', 'an interactive sh by default')
     .option('-i, --interactive', 'send standard input to the command')
     .option('-t, --tty', 'give the command a terminal')
@@ -14,19 +29,25 @@ export function addExecVerb(program: CliCommand, run: RunBody): void {
     .option('-w, --workdir <directory>', 'run in this directory')
     .repeatableOption('-e, --env <name=value>', 'set a variable; repeatable')
     .passThroughOptions()
-    .action(async (target: string, words: string[], flags: ExecFlags) => {
+    .action(async (given: string, words: string[], flags: ExecFlags) => {
       const { runExec } = await import('./exec.ts');
       const command = words[0] === '--' ? words.slice(1) : words;
-      await run((context, signal) => runExec(context, { ...flags, target, command }, signal));
+      await run(async (context, signal) => {
+        const target = await targetOf(context, given, signal);
+        await runExec(context, { ...flags, target, command }, signal);
+      });
     });
   program
     .command('port-forward')
     .description("reach a TCP port of a task from this machine's loopback address, until Ctrl-C")
-    .argument('<service>', 'SERVICE for its first running task, SERVICE.SLOT or SERVICE.NODE')
+    .argument('<service>', targetText)
     .argument('<port>', 'PORT of the task, LOCAL:PORT, or :PORT for a free local port')
-    .action(async (target: string, ports: string) => {
+    .action(async (given: string, ports: string) => {
       const { runPortForward } = await import('./port-forward.ts');
       const { listenOnLoopback: listen } = await import('./platform/loopback-listener.ts');
-      await run((context, signal) => runPortForward(context, { target, ports, listen }, signal));
+      await run(async (context, signal) => {
+        const target = await targetOf(context, given, signal);
+        await runPortForward(context, { target, ports, listen }, signal);
+      });
     });
 }

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 
-import type { ServicePsFlags } from '../service/ps.ts';
+import type { PsFlags } from './ps.ts';
 import type { TopFlags } from './top.ts';
 import type { CliCommand, RunBody } from '../../verbs.ts';
 
@@ -8,7 +8,8 @@ import type { CliCommand, RunBody } from '../../verbs.ts';
 export function addTaskVerbs(program: CliCommand, run: RunBody): void {
   program
     .command('ps')
-    .description('list the tasks of all services with their nodes')
+    .description('list the tasks that run or are starting, with their nodes')
+    .option('-a, --all', 'also list the tasks that have ended, as --json does')
     .repeatableOption(
       '-f, --filter <key=value>',
       'filter by service, node, desired-state, name, id or label (repeatable)',
@@ -16,7 +17,7 @@ export function addTaskVerbs(program: CliCommand, run: RunBody): void {
     .option('-q, --quiet', 'print ids only')
     .option('--no-trunc', 'do not truncate ids, images and errors')
     .listOptions()
-    .action(async (flags: ServicePsFlags) => {
+    .action(async (flags: PsFlags) => {
       const { runPs } = await import('./ps.ts');
       await run((context, signal) => runPs(context, flags, signal));
     });

@@ -39,6 +39,22 @@ test('ps lists the tasks of all services with their nodes', async () => {
   expect(filtersOf('GET /tasks')).toEqual({ node: { n1: true }, name: { web: true } });
 });
 
+test('ps leaves out the tasks that have ended, unless they are asked for', async () => {
+  const tasks = ['failed', 'pending', 'running', 'shutdown'].map((State, Slot) => ({
+    ID: State,
+    Slot: Slot + 1,
+    Status: { State },
+  }));
+  daemon
+    .answer('GET /tasks', { json: tasks })
+    .answer('GET /services', { json: [] })
+    .answer('GET /nodes', { json: [] });
+  expect((await shoal('ps -q')).out).toBe('pending\nrunning\n');
+  for (const line of ['ps -q --all', 'ps -q -f desired-state=shutdown'])
+    expect((await shoal(line)).out).toBe('failed\npending\nrunning\nshutdown\n');
+  expect(JSON.parse((await shoal('ps --json')).out)).toEqual(tasks);
+});
+
 test('top prints one measurement for a script, with warnings on standard error', async () => {
   const json = {
     Services: [

@@ -30,12 +30,29 @@ test("--help has the README's first sentence, and begins with deploying", async 
   expect(help.out.replaceAll(/ \[options]| +/g, '')).toBe(out.replaceAll(/ \[options]| +/g, ''));
 });
 
-test.each(['deploy', 'service', 'service create', 'volume repository set', 'service list'])(
+test.each(['deploy', 'secret', 'service create', 'volume repository set', 'service list'])(
   'help %s is the help of that command',
   async (command) => {
     expect(await shoal(`help ${command}`)).toEqual(await shoal(`${command} --help`));
   },
 );
+
+test('help defines each word that the concepts page has in bold', async () => {
+  const words = readText('docs/start/concepts.md').match(/(?<=\*\*)\w[\w ]*(?=\*\*)/g);
+  expect(words).toContain('published port');
+  const all = (await shoal('help concepts')).out;
+  for (const word of words) {
+    const { code, out } = await shoal(`help ${word}`);
+    const [definition] = out.split('\n\n');
+    expect([code, definition]).toEqual([0, expect.stringContaining(word.replace(/s$/, ''))]);
+    expect(all).toContain(definition);
+  }
+});
+
+test('a concept precedes the command or the key of the same name', async () => {
+  expect((await shoal('help stack')).out).toMatch(/^A stack is [^]*\nUsage: shoal stack /);
+  expect((await shoal('help checkpoint')).out).toMatch(/^A checkpoint is [^]*checkpoint is a key/);
+});
 
 test('help ignores the options and arguments after a command', async () => {
   expect(await shoal('help deploy --detach shop')).toEqual(await shoal('deploy --help'));
@@ -86,6 +103,7 @@ test.each([
   ['route.rate_limt', 'route.rate_limit'],
   ['ratelimit', 'route.rate_limit'],
   ['shoal.http.hots', 'shoal.http.host'],
+  ['qourum', 'quorum'],
   ['depoly', 'deploy'],
   ['certificate', 'node-certificate, route-certificate'],
 ])('help %s suggests %s', async (word, names) => {

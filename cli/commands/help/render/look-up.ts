@@ -2,8 +2,11 @@
 import { editDistance, nearWord } from '../../../../common/pure/text/edit-distance.ts';
 import { plainLabel } from '../../../../common/pure/routes/route-names.ts';
 import { printable } from '../../../render/text.ts';
+import { conceptNames } from './concepts.ts';
 import { updateOrUpdates } from './key-texts.ts';
 import { plain, type Topic, topics, topicText, wrap } from './topics.ts';
+
+export { explainConcept } from './concepts.ts';
 
 const suggestionsMax = 8;
 
@@ -43,7 +46,7 @@ export function namesakesOf(command: string): string {
 /** The message for an unknown word, with the topics and the `commands` that it resembles. */
 export function unknownWord(given: string, commands: readonly string[]): string {
   const word = spelling(stem(given));
-  const names = [...commands, ...lists.keys(), ...topics.map(({ name }) => name)];
+  const names = [...commands, ...conceptNames, ...lists.keys(), ...topics.map(({ name }) => name)];
   const known = [...new Set([...names, ...names.map((name) => name.replace(/\..*/, ''))])];
   const labels = topics.flatMap(({ label }) => (label && word.startsWith('shoal.') ? label : []));
   const near = [...known, ...labels]
@@ -54,9 +57,9 @@ export function unknownWord(given: string, commands: readonly string[]): string 
   const containing = known.filter((name) => word.length > 2 && spelling(name).includes(word));
   const similar = [...new Set([...near, ...containing])].slice(0, suggestionsMax);
   return [
-    `there is no command, problem, risk, question or key named ${JSON.stringify(given)}`,
+    `there is no command, concept, problem, risk, question or key named ${JSON.stringify(given)}`,
     ...(similar.length > 0 ? [wrap(`Did you mean ${similar.join(', ')}?`)] : []),
-    'For a list, run "shoal help" alone, or with problems, risks, questions or keys.',
+    'For a list, run "shoal help" alone, or with concepts, problems, risks, questions or keys.',
     'The manual has a guide for each task, and its site has a search.',
   ].join('\n');
 }

@@ -96,6 +96,13 @@ const tokenOf = (stack, role = 'operator') => ({ role, scope: { stacks: [stack],
 const config = (context, { flags, host }) => runComposeConfig(context, flags, host, signal);
 
 describe('stored variables', () => {
+  test('get prints one value as it is, and fails for a name that is not stored', async () => {
+    await set('PW=a"$b EMPTY=');
+    const get = (name) => shoal(env.runEnvGet, { words: [name] });
+    expect([await get('PW'), await get('EMPTY')]).toEqual(['a"$b\n', '\n']);
+    expect(await get('constructor')).toMatch(/^constructor is not stored.*\nexit 1$/);
+  });
+
   test('stand in for .env, and wait for the next deploy', async () => {
     web.env_file = '.env';
     await deploy(dotenv('PW=hunter2\nB=1'));

@@ -1,0 +1,31 @@
+import { loadCompose, loadName } from '../../compose/load/load.ts';
+import type { ComposeHost } from '../../compose/load/sources.ts';
+import { objectName } from '../../compose/translate/names.ts';
+import { type ChangeArgs, findOwnStack } from '../compose/deployed.ts';
+import { getStack } from '../compose/find-stack.ts';
+import { reachFolderCluster } from '../compose/project-cluster.ts';
+import type { CommandContext } from '../context.ts';
+import { unlessForbidden } from '../env/stored.ts';
+
+/** In the folder of the project `shop`, turns `db` or `db.2` into `shop_db` or `shop_db.2`. Any other target stays as it is. */
+export async function projectTarget(
+  context: CommandContext,
+  target: string,
+  { host, disk }: Pick<ChangeArgs, 'disk'> & { readonly host: ComposeHost | undefined },
+  signal: AbortSignal,
+): Promise<string> {
+  const name = host && loadName({}, host).guess;
+  if (host === undefined || !name) return target;
+  const [service = ''] = target.split('.');
+  const isDeployed = async (): Promise<boolean> => {
+    const stack = await getStack(context, name, signal).catch(unlessForbidden);
+    return stack?.Services.some(({ Name }) => Name === service) === true;
+  };
+  // A project that needs its stored variables does not load here, but its stack knows the services.
+  if (!loadCompose({}, host).project?.names.has(service) && !(await isDeployed())) return target;
+  await reachFolderCluster(context, { host, isChange: true }, signal);
+  if (!(await isDeployed())) return target;
+  const whole = objectName(`${name}_${service}`) + target.slice(service.length);
+  await findOwnStack(context, { options: {}, host, disk, remedy: `write ${whole}` }, signal);
+  return whole;
+}
