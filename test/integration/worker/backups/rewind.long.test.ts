@@ -38,6 +38,7 @@ describe('a shipped log', { timeout: 300_000 }, () => {
       'create database other',
     );
     await pg.backUp();
+    await pg.sh('cp -a copy first');
     times.base = await after('select');
     times.two = await after('insert into t values (2)');
     times.three = await after('select pg_switch_wal()', 'insert into t values (3)');
@@ -87,7 +88,7 @@ describe('a shipped log', { timeout: 300_000 }, () => {
   test('begins a new chain when an older copy is put back, also one that has overtaken it', async () => {
     const { chain } = await pg.ship();
     await pg.sh(
-      'pg_ctl stop -m immediate; rm -r _data; cp -a copy/_data .; rm _data/postmaster.pid',
+      'pg_ctl stop -m immediate; rm -r _data; cp -a first/_data .; rm _data/postmaster.pid',
     );
     await pg.startServer();
     await pg.sql(
