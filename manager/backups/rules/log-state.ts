@@ -32,8 +32,8 @@ export function afterReport(
   const isReplaced = state.seriesMs > (success?.atMs ?? 0) && nowMs < state.seriesMs + replacedMs;
   const needsBase =
     report.isCurrent && !isReplaced && (isNew || ageMs >= (hasBase ? baseAgeMs : baseRetryMs));
-  if (needsBase && !(isNew && hasBase) && (state.dueAtMs === 0 || state.dueAtMs > nowMs))
-    return { ...state, log, dueAtMs: nowMs };
+  const isDue = state.dueAtMs > 0 && state.dueAtMs <= nowMs;
+  if (needsBase && (isNew ? !hasBase : !isDue)) return { ...state, log, dueAtMs: nowMs };
   const isSame = !isNew && sinceMs === old.sinceMs && log.problem === old.problem;
   return isSame && untilMs - old.untilMs < storeMs ? undefined : { ...state, log };
 }

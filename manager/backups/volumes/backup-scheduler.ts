@@ -253,11 +253,10 @@ export class BackupScheduler {
     if (volume && atMs <= this.#writer.nowMs && this.#hasToWait(name))
       return this.#writer.nowMs + turnPollMs;
     if (atMs === 0 || last === undefined) return atMs;
-    // A server that has begun a new chain runs, and nothing of that chain can be restored without a base.
+    // A server that has since begun a new chain runs, and nothing of that chain can be restored without a base.
+    const isBase = state?.log?.chain && state.log.sinceMs === 0 && atMs > last.endedAtMs;
     if (last.kind !== VolumeOperationKind.operationBackup)
-      return state?.log?.chain && state.log.sinceMs === 0
-        ? atMs
-        : Math.max(atMs, last.endedAtMs + settleMs);
+      return isBase ? atMs : Math.max(atMs, last.endedAtMs + settleMs);
     // A backup that has given up waiting, or was cancelled then, is not retried before its next time.
     const nextMs =
       last.waitingSinceMs && nextDueMs(this.#parts.calendar, state?.schedule ?? '', last.endedAtMs);

@@ -118,6 +118,7 @@ describe('a report', () => {
 
   test('of a new chain asks for a base, unless the chain has one', () => {
     expect(after({ chain: 'b' })).toMatchObject({ dueAtMs: 100_000, log: { sinceMs: 0 } });
+    expect(after({ chain: 'b' }, {}, { dueAtMs: 9000 })).toMatchObject({ dueAtMs: 100_000 });
     expect(after({}, { chain: 'z' })).toMatchObject({ dueAtMs: 0, log: { sinceMs: 500 } });
   });
 
@@ -371,6 +372,21 @@ describe('a restore', () => {
     await rig.pass(5000);
     expect(bases(rig)).toEqual(['a', 'b']);
     expect((await latest()).Replay.At).toBe('latest');
+  });
+
+  test('takes no base for the chain that it has ended, but waits for the server', async () => {
+    const rig = await shop();
+    rig.hooks.stage = () => rig.clock.sleep(8000, new AbortController().signal);
+    await rig.restore({ At: '2s ago' });
+    report(rig, { chain: 'b' });
+    await rig.pass(5000);
+    report(rig, { chain: 'b', isCurrent: false });
+    rig.jobs.length = 0;
+    await rig.pass(15_000);
+    expect(jobsOf(rig, 'pause')).toEqual([]);
+    report(rig, { chain: 'c' });
+    await rig.pass(5000);
+    expect(bases(rig)).toEqual(['c']);
   });
 
   test('to the end can be repeated at once', async () => {
