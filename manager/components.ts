@@ -20,7 +20,7 @@ import type { Leadership } from './consensus/port.ts';
 import { ControlApi } from './api.ts';
 import { keepImagesArchived } from './images/pushed/archive-job.ts';
 import { UpdateScheduler } from './images/updates/schedule-job.ts';
-import { ImageFetcher } from './images/placement/image-fetcher.ts';
+import { ImagePlacer } from './images/placement/placement-job.ts';
 import { ReleaseDecider } from './stacks/release/release-decider.ts';
 import { CallerWatch } from './agents/usage/caller-watch.ts';
 import { CpuWatch } from './agents/usage/cpu-watch.ts';
@@ -68,7 +68,6 @@ import { Disturbances } from './orchestrator/verdict/disturbances.ts';
 import { probeCalls } from './stacks/release/probe-calls.ts';
 import { CheckpointKeeper } from './stacks/checkpoints/checkpoint-keeper.ts';
 import { ImagePinner } from './images/pins/pin-job.ts';
-import { SpareKeeper } from './images/placement/spare-job.ts';
 import type { LeaderJobParts } from './leader/leader-writer.ts';
 import type { NodeChannels } from './leader/node-step.ts';
 import { leadVolumes } from './volumes/cluster-volumes.ts';
@@ -96,7 +95,7 @@ export class Components {
   readonly #calls: CallBroker;
   readonly #traffic: TrafficExchange;
   readonly cpu: CpuWatch;
-  readonly #images: ImageFetcher;
+  readonly #images: ImagePlacer;
   readonly callers: CallerWatch;
   readonly logs: LogBroker;
   readonly #ids: Random;
@@ -139,7 +138,7 @@ export class Components {
       subscribe: this.subscribe.bind(this),
       view: () => this.view,
     };
-    this.#images = new ImageFetcher(pollParts);
+    this.#images = new ImagePlacer(pollParts);
     this.cpu = new CpuWatch({ ...pollParts, traffic: this.#traffic.figures });
     this.callers = new CallerWatch(pollParts);
     this.trees = this.#newTreeKeeper();
@@ -406,6 +405,7 @@ export class Components {
   leaderJobs(term: number, storedLevel: number): Jobs {
     const parts = { ...this.#jobParts(), streams: this.#locationGuard, trees: this.trees };
     const { notify } = parts;
+    const volumeParts = { images: this.#images, takeBackup: this.#takeBackup.bind(this) };
     const problems: NotificationParts['problems'] = () => this.api.problems.ofLeader();
     const restore = new RestoreDriver(
       { ...parts, restoreContents: (signal) => restoreContents(parts, signal) },
@@ -416,14 +416,12 @@ export class Components {
       liveness: (signal) => this.dispatcher.lead(term, signal),
       membership: (signal) => this.membership.lead(term, signal),
       certificates: (signal) => this.#certificates?.lead(term, signal),
-      'image fetches': (signal) => this.#images.run(signal),
+      'image placement': (signal) => this.#images.run(term, signal),
       checkpoints: (signal) => new CheckpointKeeper(parts, term).run(signal),
       restore: (signal) => restore.run(signal),
-      volumes: (signal) =>
-        leadVolumes({ ...parts, takeBackup: this.#takeBackup.bind(this) }, term, signal),
+      volumes: (signal) => leadVolumes({ ...parts, ...volumeParts }, term, signal),
       images: (signal) => keepImagesArchived(parts, signal),
       'image pins': (signal) => new ImagePinner(parts, term).run(signal),
-      'spare images': (signal) => new SpareKeeper(parts, term).run(signal),
       'image updates': (signal) =>
         new UpdateScheduler({ ...parts, api: this.api, problems }, term).run(signal),
       previews: (signal) => new PreviewExpiry(parts, term).run(signal),

@@ -5,8 +5,7 @@ import { BackupScheduler, type BackupSchedulerParts } from '../backups/volumes/b
 import { restoreRunner } from '../backups/volume-restore/restore-runner.ts';
 import { LogKeeper } from '../backups/rewind/log-keeper.ts';
 import { followState } from '../backups/cluster/state-follower.ts';
-import type { OperationRunners } from './operation.ts';
-import { afterPullingImages } from '../images/placement/pull-images.ts';
+import type { OperationRunner, OperationRunners } from './operation.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
 import { ConversionEnds } from '../standby/jobs/conversion-ends.ts';
 import { withConversions } from '../standby/jobs/conversion-runner.ts';
@@ -17,7 +16,9 @@ import { withDataRollbacks } from '../stacks/rollback/rollback-runner.ts';
 import { LeaderWriter } from '../leader/leader-writer.ts';
 
 export interface ClusterVolumesParts
-  extends Omit<VolumeKeeperParts, 'runners'>, BackupSchedulerParts {}
+  extends Omit<VolumeKeeperParts, 'runners'>, BackupSchedulerParts {
+  readonly images: { readonly fetchForMove: OperationRunner };
+}
 
 /** The leader's work on volumes that needs the nodes: moves, backups and restores. It lasts until `signal` aborts. */
 export async function leadVolumes(
@@ -27,11 +28,15 @@ export async function leadVolumes(
 ): Promise<void> {
   await catchUp(parts, signal);
   const backups = new BackupScheduler(parts, term);
-  const move = withSwaps(parts, moveRunner(parts));
+  const transfer = withSwaps(parts, moveRunner(parts));
+  const move: OperationRunner = async (run, inner) => {
+    await parts.images.fetchForMove(run, inner);
+    await transfer(run, inner);
+  };
   const writer = new LeaderWriter(parts, term, 'volumes');
   const restore = restoreRunner(parts, signal);
   const runners: OperationRunners = new Map([
-    [VolumeOperationKind.operationMove, withConversions(parts, afterPullingImages(parts, move))],
+    [VolumeOperationKind.operationMove, withConversions(parts, move)],
     [VolumeOperationKind.operationBackup, backups.runner],
     [VolumeOperationKind.operationRestore, withDataRollbacks(parts, writer, restore)],
   ]);

@@ -172,7 +172,7 @@ export interface NodeVolumesServer {
   leavePair(request: LeavePairRequest, call: ServerCall): Promise<LeavePairResponse>;
   /** Reads a range of a pair's copy from the disk. */
   checksumCopy(request: ChecksumCopyRequest, call: ServerCall): Promise<ChecksumCopyResponse>;
-  /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
+  /** Pulls the image of a task that a move is about to bring to the node. Only a leader of 0.7.0 calls it. */
   pullImage(request: PullImageRequest, call: ServerCall): Promise<PullImageResponse>;
 }
 
@@ -212,7 +212,7 @@ export interface NodeVolumesClient {
     request: ChecksumCopyRequest,
     options: CallOptions,
   ): Promise<ChecksumCopyResponse>;
-  /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
+  /** Pulls the image of a task that a move is about to bring to the node. Only a leader of 0.7.0 calls it. */
   pullImage(
     request: PullImageRequest,
     options: CallOptions,

@@ -24,7 +24,7 @@ import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { neededSpecs } from '../pushed/needed-images.ts';
 import { choosePin } from './pin-choice.ts';
-import { unlessFailed } from '../unless-failed.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import type { NodeChannels } from '../../leader/node-step.ts';
 
 const pollMs = 2000;
@@ -84,7 +84,7 @@ export class ImagePinner {
     if (clock.nowMs() < dueMs) return;
     const asked = replicasOf(proposer.view, service).filter(({ containerId }) => containerId);
     if (asked.length === 0) return;
-    const found = await unlessFailed(this.#find(service.current.spec, asked, signal), signal);
+    const found = await orUndefined(this.#find(service.current.spec, asked, signal), signal);
     this.#retries.set(service.current, {
       waitMs: Math.min(2 * waitMs, retryMsMax),
       dueMs: found === 'local' ? Infinity : clock.nowMs() + waitMs,
@@ -131,7 +131,7 @@ export class ImagePinner {
     const request = { ...fetchRequestOf(proposer.view, spec), image: imageOf(spec) + suffix };
     if (this.#silent.has(registryOf(request.image))) return undefined;
     const options = { signal, deadlineMs: deadlines.imagePinMs };
-    const found = await unlessFailed(
+    const found = await orUndefined(
       imageOriginsClient(channelTo(nodeId)).lookUpImage(request, options),
       signal,
     );

@@ -32,8 +32,6 @@ export interface Pass {
 export class SpareCopies {
   readonly image: string;
   readonly holders: Set<string>;
-  /** Aborted when no service has the image any more. */
-  readonly use: AbortController = new AbortController();
   obstacle: string;
   missingSinceMs: number | undefined;
   readonly #parts: CopiesParts;
@@ -69,8 +67,8 @@ export class SpareCopies {
   }
 
   /** Asks the node for its copy, unless it has answered lately. Returns false if it gives no answer. */
-  async check(nodeId: string, pass: Pass, validMs: number = checkMs): Promise<boolean> {
-    if (pass.nowMs < (this.#checkedAtMs.get(nodeId) ?? -Infinity) + validMs) return true;
+  async check(nodeId: string, pass: Pass): Promise<boolean> {
+    if (pass.nowMs < (this.#checkedAtMs.get(nodeId) ?? -Infinity) + checkMs) return true;
     const origin = await this.#ask(nodeId, '', pass);
     if (origin === undefined) return false;
     const wanted = this.#running?.digests ?? [];

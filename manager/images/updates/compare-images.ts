@@ -22,7 +22,7 @@ import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { seenDatabases } from '../../volumes/rules/databases/seen-databases.ts';
-import { unlessFailed } from '../unless-failed.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import type { Move } from './plan-update.ts';
 import type { NodeAccess } from '../../leader/node-step.ts';
 
@@ -38,7 +38,7 @@ export async function runningBuild(
     containerId: isUp(task) ? task.containerId : '',
   };
   const options = { signal: nodes.signal, deadlineMs: deadlines.formerImageMs };
-  return await unlessFailed(
+  return await orUndefined(
     imageOriginsClient(nodes.channelTo(task.nodeId)).readBuild(request, options),
     nodes.signal,
   );
@@ -105,7 +105,7 @@ async function stepsOf(nodes: NodeAccess, move: Move): Promise<readonly ServiceS
     const database = old || databaseOf(nodes.view, row);
     if (!database) return [];
     const next =
-      old && task ? await unlessFailed(nextBuild(nodes, task, move), nodes.signal) : undefined;
+      old && task ? await orUndefined(nextBuild(nodes, task, move), nodes.signal) : undefined;
     const step = stepBetween(old, next?.database ?? '');
     if (step === 'none' || (step === 'unknown' && tagFixesMajor(move.group.tag))) return [];
     return [{ name, database, step }];

@@ -16,10 +16,14 @@ export interface ImageNeed {
   readonly key: string;
   readonly nodeId: NodeId;
   readonly spec: ServiceSpec;
-  /** False if the release or update goes on after a failure on this node. */
+  /** False if a failure on this node stops no release, update or takeover. */
   readonly isRequired: boolean;
   /** The image that the service last ran on this node. Its volumes are compared with the new ones. */
   readonly formerImage?: string | undefined;
+  /** The node uses its copy of a tag, if it has one, as the task will. */
+  readonly keepsCopy?: boolean;
+  /** A standby's fetch ignores Docker Hub's limit, because an earlier failure bars the takeover. */
+  readonly isUrgent?: boolean;
   /** Set to the service's id if the need is for the file trees of `spec`, and not for its image. */
   readonly filesOf?: string;
   /** Set if the need is for an archive of the pushed image, with the longest wait for it. */

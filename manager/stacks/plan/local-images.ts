@@ -14,7 +14,7 @@ import { deadlines } from '../../deadlines.ts';
 import { NodeRole, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import { fetchRequestOf, imageOf } from '../../images/rules/image-fetch.ts';
-import { unlessFailed } from '../../images/unless-failed.ts';
+import { orUndefined } from '../../../common/run/failures.ts';
 import type { PlanLookups } from './lookups.ts';
 import type { NodeAccess } from '../../leader/node-step.ts';
 
@@ -114,5 +114,5 @@ function ask<Result>(
   { signal }: Nodes,
   call: (options: CallOptions) => Promise<Result>,
 ): Promise<Result | undefined> {
-  return unlessFailed(call({ signal, deadlineMs: deadlines.imageSearchMs }), signal);
+  return orUndefined(call({ signal, deadlineMs: deadlines.imageSearchMs }), signal);
 }

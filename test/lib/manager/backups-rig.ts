@@ -178,6 +178,7 @@ export class BackupsRig extends HomesRig {
       streams,
       calendar: systemCalendar,
       nodeId: 'n1',
+      images: { fetchForMove: async () => undefined },
       takeBackup: async () => new Uint8Array(1),
       subscribe: proposer.subscribe,
       newSetId: proposer.newSetId,

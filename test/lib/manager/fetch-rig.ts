@@ -1,7 +1,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect } from 'vitest';
 
-import { ImageFetcher } from '../../../manager/images/placement/image-fetcher.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import { ImagePlacer } from '../../../manager/images/placement/placement-job.ts';
 import { ReleasesRig } from './releases-rig.ts';
 
 /** Releases whose leader has the nodes fetch images first. */
@@ -33,8 +34,10 @@ export class FetchRig extends ReleasesRig {
       await this.fetch(image);
       return response;
     };
-    this.images = new ImageFetcher({
-      view: () => this.view,
+    // The barrier never returns, so the job lists no standbys and no spares.
+    const barrier = (signal) => new Wakeup().next(signal);
+    this.images = new ImagePlacer({
+      proposer: { view: this.view, barrier },
       subscribe: (_, wake) => {
         const timer = setInterval(wake, 1);
         return () => clearInterval(timer);
@@ -49,7 +52,7 @@ export class FetchRig extends ReleasesRig {
       }),
       clock: { nowMs: () => this.nowMs, sleep: (_, signal) => turn(undefined, { signal }) },
     });
-    this.images.run(this.#term.signal).catch(() => undefined);
+    this.images.run(0, this.#term.signal).catch(() => undefined);
     this.newLeader();
   }
 

@@ -168,6 +168,7 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
       nodeId: asId<'node'>('n1'),
       sha256: (bytes) => noSigner.sha256(bytes),
       calendar: systemCalendar,
+      images: { fetchForMove: async () => undefined },
       takeBackup: notFaked('takeBackup'),
       clock: this.#clock,
       log: new KeptLog(),

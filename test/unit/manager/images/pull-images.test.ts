@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { afterPullingImages } from '../../../../manager/images/placement/pull-images.ts';
+import { ImagePlacer } from '../../../../manager/images/placement/placement-job.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { HomesRig } from '../../../lib/manager/homes-rig.ts';
 
@@ -13,18 +13,18 @@ async function move(failure) {
   rig.run();
   const steps = [];
   const channelTo = (nodeId) => ({
-    unary: async (_, { assignment }) => {
-      steps.push(`pull ${assignment.spec.container.image} on ${nodeId}`);
+    unary: async (_, { image }) => {
+      steps.push(`pull ${image} on ${nodeId}`);
       if (failure !== undefined && steps.length === 1) throw failure;
+      return {};
     },
   });
   const clock = { nowMs: () => 0, sleep: async () => undefined };
-  const runner = afterPullingImages({ proposer: rig, channelTo, clock }, async () =>
-    steps.push('move'),
-  );
+  const placer = new ImagePlacer({ proposer: rig, channelTo, clock });
   const run = { operation: rig.volume().operation, volumes: [rig.volume()] };
-  await runner(run, new AbortController().signal).catch((error: unknown) =>
-    steps.push(error.message),
+  await placer.fetchForMove(run, new AbortController().signal).then(
+    () => steps.push('move'),
+    (error: unknown) => steps.push(error.message),
   );
   return steps;
 }

@@ -2,7 +2,7 @@
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
-import { SpareKeeper } from '../../../../manager/images/placement/spare-job.ts';
+import { ImagePlacer } from '../../../../manager/images/placement/placement-job.ts';
 import { spareImageRisks } from '../../../../manager/reports/risks/spare-images.ts';
 import { putHome } from '../../../../manager/volumes/rules/changes.ts';
 import { newSparePull } from '../../../../proto/gen/images.ts';
@@ -73,7 +73,7 @@ async function lead() {
     subscribe: () => () => undefined,
   };
   const stop = new AbortController();
-  const running = new SpareKeeper(parts, 0).run(stop.signal).catch((error: unknown) => {
+  const running = new ImagePlacer(parts).run(0, stop.signal).catch((error: unknown) => {
     if (error !== stop.signal.reason) throw error;
   });
   const end = () => (stop.abort(new Error('ended')), running);

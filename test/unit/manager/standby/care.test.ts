@@ -7,7 +7,7 @@ import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
 import { VolumeMoveControl } from '../../../../manager/volumes/moves/move-control.ts';
 import { takeoverObstacle } from '../../../../manager/standby/placement/takeover.ts';
 import { careForPairs } from '../../../../manager/standby/jobs/care-job.ts';
-import { SpareKeeper } from '../../../../manager/images/placement/spare-job.ts';
+import { ImagePlacer } from '../../../../manager/images/placement/placement-job.ts';
 import { withSwaps } from '../../../../manager/standby/jobs/swap-runner.ts';
 import { VolumeKeeper } from '../../../../manager/volumes/volume-keeper.ts';
 import { newKeptCopy, NodeState, VolumeOperationKind } from '../../../../proto/gen/objects.ts';
@@ -35,6 +35,7 @@ function led() {
       if (name.endsWith('readOrigin') || image === 'db:gone')
         throw new ShoalError('notFound', 'No such image');
       if (image) fetched.push(`${image}@${nodeId}`);
+      return {};
     },
   });
   const { subscribe, newSetId } = proposer;
@@ -43,7 +44,7 @@ function led() {
   const jobs = Promise.all([
     new VolumeKeeper({ ...parts, runners }, 0).run(signal),
     careForPairs(parts, 0, signal),
-    new SpareKeeper(parts, 0).run(signal),
+    new ImagePlacer(parts).run(0, signal),
   ]).catch((error: unknown) => {
     if (!signal.aborted) throw error;
   });
