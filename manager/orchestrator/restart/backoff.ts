@@ -1,5 +1,7 @@
+import { isMissingImage } from '../../../common/pure/cluster/older-texts.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskRow } from '../../store/rows.ts';
+import type { Slot } from '../slot/slot.ts';
 import { restartDelayMs } from './policy.ts';
 import {
   crashDelayMs,
@@ -18,6 +20,13 @@ export function backoffDelayMs(task: TaskRow): number {
     task.reportedState === TaskState.failed && hasBackedOff(task) && task.restart !== undefined;
   if (!crashedEarly(task) && !isLooping) return restartDelayMs(task);
   return crashDelayMs(task.revision.spec.task?.restart, lastDelayMs(task));
+}
+
+/** The delay of a waiting replacement. A failed pull says nothing about the program, so its backoff ends once the image has arrived. */
+export function startDelayMs({ tasks }: Slot, task: TaskRow): number {
+  const former = tasks[tasks.indexOf(task) - 1];
+  const hasArrived = task.reportedState === TaskState.ready && isMissingImage(former?.error ?? '');
+  return hasArrived ? Math.min(task.delayMs, restartDelayMs(task)) : task.delayMs;
 }
 
 function lastDelayMs(task: TaskRow): number {

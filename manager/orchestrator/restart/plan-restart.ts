@@ -12,7 +12,7 @@ import { earlier, remainingMs } from '../slot/decision-time.ts';
 import type { SlotInput } from '../slot/freshness.ts';
 import { keptRevision } from '../slot/kept-revision.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
-import { backoffDelayMs } from './backoff.ts';
+import { backoffDelayMs, startDelayMs } from './backoff.ts';
 import { needsStandIn, nodeLoss, type NodeLoss } from '../../lifecycle/course.ts';
 import { replacesLost, restartDelayMs, shouldRestart } from './policy.ts';
 import { isDown } from '../../store/node-status.ts';
@@ -103,7 +103,7 @@ function msUntilActed(view: StoreView, slot: Slot, task: TaskRow, now: DecideTim
     return 0;
   if (hasHolderReturned(view, task))
     return restOfDelayMs({ ...task, delayMs: Math.min(task.delayMs, restartDelayMs(task)) }, now);
-  const restMs = restOfDelayMs(task, now);
+  const restMs = restOfDelayMs({ ...task, delayMs: startDelayMs(slot, task) }, now);
   if (otherHolders(view, task).length > 0) return Math.min(restMs, holderPollMs);
   if (restMs > 0 || needsReplacement(view, task)) return restMs;
   const stopping = slot.tasks.filter((other) => other !== task && isStillStopping(view, other));

@@ -36,6 +36,7 @@ import { Freshness } from '../slot/freshness.ts';
 import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { nodeLoss } from '../../lifecycle/course.ts';
+import { startDelayMs } from './backoff.ts';
 import { isPlannedStop, needsReplacement, planRestart, type RestartStep } from './plan-restart.ts';
 import { isStopped } from '../../store/replicas.ts';
 import { isOfStopped } from '../../stacks/rules/stopped.ts';
@@ -139,7 +140,8 @@ function draftOf(input: DraftInput): Draft {
   const others = slot.tasks.filter((task) => task !== step.task);
   if (step.kind === 'start') {
     // The task keeps its delay, which the crash-loop backoff doubles for the next replacement.
-    const op = putDesired(step.task, { state: TaskState.running, delayMs: step.task.delayMs });
+    const delayMs = startDelayMs(slot, step.task);
+    const op = putDesired(step.task, { state: TaskState.running, delayMs });
     const reads = readSilence(view, others);
     return { reason: 'replacement starts', reads, claims: [], ops: [op] };
   }

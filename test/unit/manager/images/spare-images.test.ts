@@ -208,3 +208,22 @@ test('other replicas spread as usual, until a pull fails', () => {
   rig.run(10_000);
   expect(nodesOf('web')).toEqual(['n2', 'n2']);
 });
+
+test.each([
+  ['No such image: web:1', 5000],
+  ['invalid mount config', 60_000],
+])('after repeated errors "%s", a task with its image waits %i ms', (error, delayMs) => {
+  rig.silent = new Set(['n1', 'n2', 'n3']);
+  rig.create('web', web);
+  const report = (status) => put(live('web')[0].id, 'taskStatus', newTaskStatus(status));
+  while (live('web')[0].delayMs < minuteMs) {
+    const [task] = live('web');
+    report({ state: TaskState.rejected, error });
+    rig.run(task.delayMs + 100);
+  }
+  report({ state: TaskState.ready });
+  rig.run(delayMs - 2000);
+  expect(live('web')[0].desiredState).toBe(TaskState.ready);
+  rig.run(3000);
+  expect(live('web')[0]).toMatchObject({ desiredState: TaskState.running, delayMs });
+});
