@@ -361,6 +361,7 @@ export interface ContainerDetails {
   readonly State: ContainerStateDetails;
   readonly Labels: StringMap;
   readonly HasMemoryLimit?: boolean;
+  readonly Tty?: boolean;
   /** With the engine's defaults filled in. */
   readonly LogConfig?: HostConfigBody['LogConfig'];
   /** The paths that the image declares as volumes; absent if there are none. */

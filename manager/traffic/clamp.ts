@@ -61,6 +61,7 @@ function clampVersion(one: VersionTraffic): VersionTraffic {
     newlyRefused: clamp(one.newlyRefused, requestsMax),
     newlyStalled: clamp(one.newlyStalled, requestsMax),
     latencySumMs: clamp(one.latencySumMs, requests * durationMsMax),
+    longestWaitMs: clamp(one.longestWaitMs, durationMsMax),
     busyMs: clamp(one.busyMs, openMax * durationMsMax),
     inFlight: clamp(one.inFlight, openMax),
     hanging: clamp(one.hanging, clamp(one.inFlight, openMax)),

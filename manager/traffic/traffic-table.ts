@@ -55,16 +55,18 @@ export class TrafficTable implements TrafficView {
     invariant(isWindow || windowMs === Infinity, 'a traffic window must be one that is kept');
     const byVersion = new Map<number, TrafficFigures>();
     let lastActiveMs: number | undefined;
+    let longestWaitMs = 0;
     for (const node of this.#nodes.values()) {
       for (const { route, version, series } of node.services.get(serviceId)?.values() ?? []) {
         if (route !== (query.route ?? route) || versions?.(version) === false) continue;
         const figures = series.figures(node.endMs(nowMs), windowMs);
         byVersion.set(version, addFigures(byVersion.get(version) ?? noTraffic, figures));
         lastActiveMs = Math.max(lastActiveMs ?? -Infinity, series.isOpen ? nowMs : series.lastMs);
+        longestWaitMs = Math.max(longestWaitMs, series.longestWaitMs);
       }
     }
     const sum = [...byVersion.values()].reduce(addFigures, noTraffic);
-    return { sum, byVersion, lastActiveMs, ...this.#coverage(view, query) };
+    return { sum, byVersion, lastActiveMs, longestWaitMs, ...this.#coverage(view, query) };
   }
 
   #coverage(

@@ -76,6 +76,8 @@ export interface TrafficReading {
   readonly completeSinceMs: number | undefined;
   /** When the selected versions last had a request or anything open, also before the window. Undefined if this manager knows of none. */
   readonly lastActiveMs: number | undefined;
+  /** The longest time for which a request was held before it went to the selected versions, also before the window. */
+  readonly longestWaitMs: number;
 }
 
 /**

@@ -3092,7 +3092,7 @@ export interface EndpointSet {
   readonly canaryShare: number;
   /** Endpoints from this spec version on belong to an update that has not completed; 0 without one. */
   readonly trialVersion: number;
-  /** The service scales to zero, so its route's requests wait for a task. */
+  /** The service scales to zero or is in a planned restart, so its route's requests wait for a task. */
   readonly holdsRequests: boolean;
   /** The service's stack, or empty. */
   readonly stack: string;

@@ -12946,6 +12946,8 @@ export interface RequestTally {
   readonly unanswered: number;
   /** Those of `served` that got a 4xx status. */
   readonly clientErrors: number;
+  /** The longest time for which a request was held until a new task took it. Needs the feature `plannedRestarts`. */
+  readonly longestWaitMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -12958,6 +12960,7 @@ export function newRequestTally(fields: Partial<RequestTally> = {}): RequestTall
     isIncomplete: fields.isIncomplete ?? false,
     unanswered: fields.unanswered ?? 0,
     clientErrors: fields.clientErrors ?? 0,
+    longestWaitMs: fields.longestWaitMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -12980,10 +12983,11 @@ export function writeRequestTally(writer: Writer, value: RequestTally): void {
   if (value.isIncomplete) writer.bool(24, value.isIncomplete);
   if (value.unanswered !== 0) writer.uint64(32, value.unanswered, 'RequestTally.unanswered');
   if (value.clientErrors !== 0) writer.uint64(40, value.clientErrors, 'RequestTally.clientErrors');
+  if (value.longestWaitMs !== 0) writer.uint64(600, value.longestWaitMs, 'RequestTally.longestWaitMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const requestTallyFields: readonly number[] = [1, 2, 3, 4, 5];
+const requestTallyFields: readonly number[] = [1, 2, 3, 4, 5, 75];
 
 export function readRequestTally(reader: Reader): RequestTally {
   const value: Draft<RequestTally> = {
@@ -12992,6 +12996,7 @@ export function readRequestTally(reader: Reader): RequestTally {
     isIncomplete: false,
     unanswered: 0,
     clientErrors: 0,
+    longestWaitMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -13011,6 +13016,9 @@ export function readRequestTally(reader: Reader): RequestTally {
         break;
       case 40:
         value.clientErrors = reader.uint64('clientErrors');
+        break;
+      case 600:
+        value.longestWaitMs = reader.uint64('longestWaitMs');
         break;
       default:
         unknown = reader.skip(tag, requestTallyFields, unknown);
@@ -13752,7 +13760,7 @@ export interface TaskStatus {
   readonly output: string;
   /**
    * The code of `error`: `unhealthy` while the container is being stopped and `ended-unhealthy` afterwards,
-   * `exited`, `reboot`, or `interrupted` if the container ended with its engine, which a task that is shut down has too.
+   * `exited`, `not-runnable` if the kernel could not execute the program, `reboot`, or `interrupted` if the container ended with its engine, which a task that is shut down has too.
    * Empty for any other error, and below level 4. A node sends it in `TaskReport`.
    */
   readonly errorCode: string;

@@ -209,6 +209,8 @@ export interface VersionTraffic {
   readonly newlyStalled: number;
   /** `HttpRoute.name`. */
   readonly route: string;
+  /** The longest time for which a request was held before it went to a task of this version. */
+  readonly longestWaitMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -231,6 +233,7 @@ export function newVersionTraffic(fields: Partial<VersionTraffic> = {}): Version
     newlyRefused: fields.newlyRefused ?? 0,
     newlyStalled: fields.newlyStalled ?? 0,
     route: fields.route ?? '',
+    longestWaitMs: fields.longestWaitMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -263,10 +266,11 @@ export function writeVersionTraffic(writer: Writer, value: VersionTraffic): void
   if (value.newlyRefused !== 0) writer.uint64(104, value.newlyRefused, 'VersionTraffic.newlyRefused');
   if (value.newlyStalled !== 0) writer.uint64(112, value.newlyStalled, 'VersionTraffic.newlyStalled');
   if (value.route !== '') writer.string(122, value.route);
+  if (!Object.is(value.longestWaitMs, 0)) writer.double(601, value.longestWaitMs);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const versionTrafficFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
+const versionTrafficFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 75];
 
 export function readVersionTraffic(reader: Reader): VersionTraffic {
   const value: Draft<VersionTraffic> = {
@@ -285,6 +289,7 @@ export function readVersionTraffic(reader: Reader): VersionTraffic {
     newlyRefused: 0,
     newlyStalled: 0,
     route: '',
+    longestWaitMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -334,6 +339,9 @@ export function readVersionTraffic(reader: Reader): VersionTraffic {
         break;
       case 122:
         value.route = reader.string('route');
+        break;
+      case 601:
+        value.longestWaitMs = reader.double('longestWaitMs');
         break;
       default:
         unknown = reader.skip(tag, versionTrafficFields, unknown);

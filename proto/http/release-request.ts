@@ -84,6 +84,8 @@ export interface ReleaseLink {
 export interface ReleaseVolumes {
   /** True if the user has set the label `shoal.volumes`, and false if it is a default. */
   readonly Declared: boolean;
+  /** True if the order `stop-first` is a default that only the service's volumes cause. */
+  readonly DecideOrder?: boolean | undefined;
   /** The volumes with a writable copy of the project's files in which the service may keep data. */
   readonly DataCopies: readonly string[];
   /** The volumes whose files in the project are those of a database, such as `PostgreSQL`. */

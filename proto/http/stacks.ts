@@ -200,6 +200,10 @@ export interface PlannedService {
   readonly SharesNodeWith: readonly string[];
   /** `rolling`: replicas stop one at a time while others serve. `brief`: nothing serves until the new task has started. */
   readonly Downtime: 'none' | 'rolling' | 'brief';
+  /** During a `brief` downtime, the requests of the service's routes wait for the new task. */
+  readonly RequestsWait?: boolean | undefined;
+  /** Only a volume without a database makes the service stop first, so the policy `shared` would avoid the wait. */
+  readonly MayShareVolumes?: boolean | undefined;
   /** The new tasks start first, but Shoal has no health check or port to wait for, so a `Downtime` of `none` is not certain. */
   readonly ReadinessUnknown?: boolean | undefined;
   /** An unchanged job or one-shot has succeeded. Unlike Compose, the release does not run it again. */

@@ -31,6 +31,7 @@ export interface ProjectService {
 /** See `ReleaseVolumes`. */
 interface VolumeFacts {
   readonly isDeclared: boolean;
+  readonly decideOrder: boolean;
   readonly dataCopies: readonly string[];
   readonly databases: ReadonlyMap<string, string>;
 }

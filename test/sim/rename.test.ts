@@ -49,10 +49,14 @@ async function script(world: World): Promise<void> {
   const moved = { web: { ...site(1), 'x-shoal': {} }, front: { ...site(3), depends_on: ['web'] } };
   expect(await deploy(moved)).toEqual([true, 'version 1', '503', 'version 3']);
   expect(await deploy(moved)).toEqual([true, 'version 3']);
+  // A planned restart holds the requests.
+  const front = { ...site(4), deploy: { update_config: { order: 'stop-first' } } };
+  expect(await deploy({ ...moved, front })).toEqual([true, 'version 3', 'version 4']);
+  expect(await shoal('compose -p shop restart', { ...moved, front })).toEqual([true, 'version 4']);
   expect((await shoal('stack rm shop')).at(-1)).toBe('refused');
 }
 
-test('a route passes only to a renamed service that serves', async () => {
+test('a route passes only to a renamed service that serves, and a planned restart fails no request', async () => {
   const options = { ...calmOptions(1), managers: 3, workers: 0, composeSteps: 1 };
   expect((await runSeed({ seed: 1, options, script })).violation).toBeUndefined();
 });

@@ -16,6 +16,8 @@ export interface ContainerInfo {
   readonly error: string;
   /** Explains an exit code other than 0, as after an OOM kill. */
   readonly exitCause?: string | undefined;
+  /** The kernel could not execute the container's program. */
+  readonly isNotRunnable?: boolean;
 }
 
 /** The failure of the last action on a container, with the engine's error message for the user. */
@@ -234,7 +236,8 @@ function stepExited(facts: TaskStepInput, container: ContainerInfo): TaskStep {
   if (container.error !== '') return report(facts, TaskState.failed, 'started', container.error);
   if (container.exitCode === 0) return report(facts, TaskState.complete, 'finished', '');
   const error = exitError(container.exitCode, container.exitCause);
-  return coded('exited', report(facts, TaskState.failed, 'started', error));
+  const code = container.isNotRunnable === true ? 'not-runnable' : 'exited';
+  return coded(code, report(facts, TaskState.failed, 'started', error));
 }
 
 function coded(errorCode: string, step: TaskStep): TaskStep {

@@ -141,7 +141,15 @@ async function deployProject(
   };
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
   const mode = modeOf(flags);
-  await using images = new TimedImages({ context, docker, disk, locate, stack: name, mode });
+  await using images = new TimedImages({
+    context,
+    docker,
+    disk,
+    locate,
+    stack: name,
+    mode,
+    pulls: flags.pull,
+  });
   const planning = { name, project, body, prepared, images, isPlanOnly: flags.plan === true };
   const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
   const offer = new SnapshotOffer(context, { plan, paths, flags, known: known.Volumes });

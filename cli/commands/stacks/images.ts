@@ -1,6 +1,6 @@
 import { canonicalTag, digestOf } from '../../../common/pure/images/image-reference.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
-import type { DeployRequest } from '../../../proto/http/stacks.ts';
+import type { DeployRequest, StackPlan } from '../../../proto/http/stacks.ts';
 import { basesOf, outsideImages, type Recipe, withBases } from '../../compose/build/recipes.ts';
 import { imageOf } from '../../compose/translate/service.ts';
 import { at, textAt } from '../../render/json-fields.ts';
@@ -24,6 +24,8 @@ interface ImageParts extends Omit<BuildParts, 'site' | 'bases'> {
   readonly mode: 'changed' | 'all' | 'missing' | 'none';
   /** For `missing`: true for an image that counts as missing, unless it is from these files. */
   readonly isWithdrawn?: (image: ListedImage) => boolean;
+  /** The user has asked for the newest images, so the lookups of the base images are always awaited. */
+  readonly pulls?: boolean | undefined;
   /** The command's flag for `all`, if that is not `--build`. */
   readonly forceFlag?: string;
 }
@@ -56,6 +58,8 @@ export class ProjectImages implements AsyncDisposable {
   #setup: Setup | undefined;
   #current = new Map<string, ListedImage>();
   #targets: readonly Target[] = [];
+  /** The deploy has gone on before the lookups of its base images ended. */
+  #usesGuess = false;
   /** The canonical tags whose files are those of an image that a rollback has replaced. */
   readonly withdrawn: Set<string> = new Set();
 
@@ -68,15 +72,17 @@ export class ProjectImages implements AsyncDisposable {
   /**
    * Finds out what must be built, and says so. It changes nothing.
    * @param plan lets it guess the base images, so that only `build` makes the decision final. If nothing is to be built, it runs beside their lookups.
+   *   A plan that changes something else than images does not wait for them at all, and a newer base is left to the next deploy.
    * @returns the result of `plan`, if that has run on a right guess
    * @throws CliError if the caller cannot build what is due
    */
-  async decide<Plan>(
+  async decide(
     given: readonly Recipe[],
     signal: AbortSignal,
-    plan?: (signal: AbortSignal) => Promise<Plan>,
-  ): Promise<Plan | undefined> {
+    plan?: (signal: AbortSignal) => Promise<StackPlan>,
+  ): Promise<StackPlan | undefined> {
     if (given.length === 0) return undefined;
+    this.#usesGuess = false;
     const { mode, forceFlag = '--build' } = this.#parts;
     this.#current = await this.#builds.current(signal);
     if (mode === 'none') {
@@ -97,11 +103,16 @@ export class ProjectImages implements AsyncDisposable {
     this.#targets = decisions.flatMap((decision) =>
       decision.recipe.tags.map((tag, index) => ({ tag, decision, id: decision.ids?.[index] })),
     );
-    let planned: Promise<Plan> | undefined;
-    const work = async (stop: AbortSignal): Promise<void> => {
+    let planned: Promise<StackPlan> | undefined;
+    const work = async (stop: AbortSignal): Promise<boolean> => {
       // The caller gets a failure of the plan after the lines and the checks below.
       planned = plan?.(AbortSignal.any([signal, stop]));
-      await Promise.allSettled([planned]);
+      const result = await planned?.catch(() => undefined);
+      const keepsImages = this.#targets.every(
+        ({ tag, id, decision }) => id === this.#held(tag)?.ID && !decision.recipe.build.pull,
+      );
+      this.#usesGuess = keepsImages && !this.#parts.pulls && result?.Unchanged === false;
+      return this.#usesGuess;
     };
     if (all.every(({ ids }) => ids) && !(await setup.bases.confirm(work)))
       return await this.decide(given, signal);
@@ -285,6 +296,8 @@ export class ProjectImages implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#pushed.abort();
     await this.#sender[Symbol.asyncDispose]();
+    if (this.#usesGuess && (await this.#setup?.bases.wasMisguessed()))
+      this.#say(['a base image may have a new version, which the next deploy builds on']);
     this.#opened?.[Symbol.dispose]();
   }
 

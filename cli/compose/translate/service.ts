@@ -115,7 +115,10 @@ export function translateService(scope: ServiceScope): ReleaseService {
   const isShared = translateSharing(scope);
   addLabels(scope, own, mode, { hasHome, hasData });
   addLoginRoutes(scope, own);
-  const order = hasData || isShared || occupiesNode(scope, ports) ? 'stop-first' : 'start-first';
+  const isAlone = isShared || occupiesNode(scope, ports);
+  const order = hasData || isAlone ? 'stop-first' : 'start-first';
+  const hasOrder = (deploy.update_config?.order ?? deploy.rollback_config?.order) !== undefined;
+  const DecideOrder = hasData && !isAlone && !hasOrder;
   const Spec = {
     Name: objectName(`${model.name}_${name}`),
     Labels: Object.fromEntries([
@@ -135,7 +138,7 @@ export function translateService(scope: ServiceScope): ReleaseService {
     LinkAliases,
     DependsOn: translateDependencies(scope),
     Pull: service.pull_policy === 'always',
-    Volumes: mounts.length === 0 ? undefined : volumeFacts(scope, own),
+    Volumes: mounts.length === 0 ? undefined : { ...volumeFacts(scope, own), DecideOrder },
   };
 }
 
@@ -152,7 +155,7 @@ function occupiesNode({ service, labels }: ServiceScope, ports: readonly JsonRec
 function volumeFacts(
   { facts, name, service }: ServiceScope,
   own: ReadonlyMap<string, string>,
-): ReleaseService['Volumes'] {
+): NonNullable<ReleaseService['Volumes']> {
   const mounts = (service.volumes ?? [])
     .filter(({ type }) => type === 'bind')
     .flatMap((mount) => facts.projectMount(name, mount) ?? []);

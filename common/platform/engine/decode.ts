@@ -110,6 +110,7 @@ export function readContainer(body: unknown): ContainerDetails {
     ...(Volumes.length === 0 ? {} : { Volumes, VolumeNames: Object.fromEntries(names) }),
     ...sharedParts(body),
     ...(numberOf(member(body, 'HostConfig'), 'Memory') > 0 && { HasMemoryLimit: true }),
+    ...(member(member(body, 'Config'), 'Tty') === true && { Tty: true }),
     Name: textOf(body, 'Name'),
     Image: textOf(member(body, 'Config'), 'Image'),
     ...(textOf(body, 'Image') !== '' && { ImageId: textOf(body, 'Image') }),

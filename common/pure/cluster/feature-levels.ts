@@ -49,6 +49,8 @@ export const featureLevel = {
   copyBackups: 8,
   /** A node pauses once for the backups of several volumes, and tags their snapshots as a set. */
   backupSets: 8,
+  /** Requests wait during a planned restart, and an update records the longest wait. */
+  plannedRestarts: 8,
   /** A PostgreSQL's log is shipped, and a restore replays it. */
   rewind: 8,
   /** A stop, a start or a restart of a service keeps the spec that a rollback restores. */

@@ -60,10 +60,12 @@ function Plan({ path, request }: ReleaseCall): VNode {
       <input type="hidden" name="basis" value={plan.Basis} />
       {plan.Lookups && <input type="hidden" name="lookups" value={plan.Lookups} />}
       {plan.Unchanged && <p class="muted">The stack already runs these settings.</p>}
-      {changed.map(({ Name, Action: action, Changes, Downtime }) => (
+      {changed.map(({ Name, Action: action, Changes, Downtime, RequestsWait }) => (
         <div key={Name}>
           <strong>{Name}</strong> <span class="tag">{action}</span>{' '}
-          {Downtime === 'brief' && <span class="tag">brief downtime</span>}
+          {Downtime === 'brief' && (
+            <span class="tag">{RequestsWait ? 'requests wait' : 'brief downtime'}</span>
+          )}
           <div class="detail">{Changes.join('; ')}</div>
         </div>
       ))}

@@ -9,6 +9,8 @@ import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { hasPublishedEndpoint } from './endpoint-set.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
+import { isStoppedToRestart } from './planned-restart.ts';
+import { isStopped } from '../../store/replicas.ts';
 import { isServing, isWell, lacksEngine, servesTraffic } from '../../specs/tasks/serving.ts';
 import { deadlines } from '../../deadlines.ts';
 
@@ -79,7 +81,10 @@ export class DrainBarrier {
   /** Handles a store event. Must be called before the event reaches any session's feed. */
   note(event: StoreEvent): void {
     if (event.table === Table.nodes) this.#noteNode(event);
-    if (event.table === Table.services) this.#noteService(event);
+    if (event.table === Table.services) {
+      this.#noteRemoval(event);
+      this.#noteRestart(event);
+    }
     if (event.table !== Table.tasks) return;
     const before = event.before;
     const after = event.after;
@@ -142,7 +147,16 @@ export class DrainBarrier {
     return closedAt(service, revision);
   }
 
-  #noteService({ before, after, revision }: ServiceEvent): void {
+  /** `compose restart` suspends the tasks through their service's spec, and leaves their rows alone. */
+  #noteRestart({ before, after, revision }: ServiceEvent): void {
+    const view = this.#parts.view();
+    if (!before || !after || isStopped(before.current.spec) || !isStoppedToRestart(view, after))
+      return;
+    for (const task of view.tasksOfService(after.id))
+      if (servesTraffic(task)) this.#hold(task, revision);
+  }
+
+  #noteRemoval({ before, after, revision }: ServiceEvent): void {
     if (after !== undefined || before === undefined) return;
     const view = this.#parts.view();
     this.#closed.set(before.id, closedAt(before, revision));

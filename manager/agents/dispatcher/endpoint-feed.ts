@@ -7,6 +7,7 @@ import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../../store/rows.
 import type { StoreView } from '../../store/view.ts';
 import { Feed } from './feed.ts';
 import { isMember, isReachableEarly, namesNetworks } from './overlay-set.ts';
+import { isStarting } from './planned-restart.ts';
 import { presenceOn } from './presence.ts';
 import { isSamePeer, isSameRouteSettings, peerOf } from './topology.ts';
 import { servesTraffic } from '../../specs/tasks/serving.ts';
@@ -31,7 +32,7 @@ export function endpointFeed(view: () => StoreView): Feed<string> {
   const feed: Feed<string> = new Feed((event) => {
     if (event.table === Table.nodes && !isSamePresence(event.before, event.after))
       for (const id of setsOn(view(), asId<'node'>(event.key))) feed.add(id);
-    if (event.table === Table.maintenances || opensOrClosesCopy(event))
+    if (event.table === Table.maintenances || opensOrClosesCopy(event) || mayEndRestart(event))
       for (const { id } of servicesOfStack(view(), event.key)) feed.add(id);
     if (affectsRoutes(event) || affectsNames(event)) feed.add(reservedKey);
     return keyOf(event);
@@ -41,6 +42,14 @@ export function endpointFeed(view: () => StoreView): Feed<string> {
 
 function opensOrClosesCopy({ table, before, after }: StoreEvent): boolean {
   return table === Table.stacks && before?.memory.copy?.isClosed !== after?.memory.copy?.isClosed;
+}
+
+/** Another command may take over a service that `compose restart` has stopped. */
+function mayEndRestart({ table, before }: StoreEvent): boolean {
+  return (
+    table === Table.stacks &&
+    before?.releases.commands.some(({ verb }) => verb === 'restart') === true
+  );
 }
 
 function isSamePresence(before: NodeRow | undefined, after: NodeRow | undefined): boolean {
@@ -80,11 +89,11 @@ function isSameService(before: ServiceRow | undefined, after: ServiceRow | undef
   if (openCanary(before?.lifecycle)?.share !== openCanary(after?.lifecycle)?.share) return false;
   if (openCanary(before?.lifecycle)?.takesAll !== openCanary(after?.lifecycle)?.takesAll)
     return false;
-  if (
-    before?.current.spec.route &&
-    trialVersion(before.lifecycle) !== trialVersion(after?.lifecycle)
-  )
-    return false;
+  if (before?.current.spec.route !== undefined) {
+    if (trialVersion(before.lifecycle) !== trialVersion(after?.lifecycle)) return false;
+    // A successor that cannot be placed ends a planned restart.
+    if (before.placement !== after?.placement) return false;
+  }
   if (before?.current === after?.current) return true;
   if (namesNetworks(before?.current) || namesNetworks(after?.current)) return false;
   if ((before?.current.spec.route ?? after?.current.spec.route) !== undefined) return false;
@@ -96,6 +105,8 @@ function changedService(
   before: TaskRow | undefined,
   after: TaskRow | undefined,
 ): string | undefined {
+  const task = after ?? before;
+  if (task?.revision.spec.route && isStarting(before) !== isStarting(after)) return task.serviceId;
   const was = before !== undefined && isMember(before) ? before : undefined;
   const is = after !== undefined && isMember(after) ? after : undefined;
   if (was === undefined || is === undefined) return (was ?? is)?.serviceId;

@@ -15,6 +15,7 @@ import { isSameVersion } from '../../specs/tasks/same-container.ts';
 import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { isRestartPlanned, isStoppedToRestart } from './planned-restart.ts';
 import { backendsAmong } from './presence.ts';
 import { newTcpPort } from '../../../proto/gen/objects.ts';
 import { listedPorts, routesOf } from '../../../common/pure/routes/service-routes.ts';
@@ -40,6 +41,10 @@ export function endpointSetOf(
   const [route, ...moreRoutes] = service ? proxiedRoutes(view, service) : [];
   if (service === undefined || (ports.length === 0 && route === undefined)) return undefined;
   const ingress = ingressId(view);
+  const isClosed = ingress === undefined || isStoppedToRestart(view, service);
+  const endpoints = isClosed ? [] : endpointsOf(view, service, ingress);
+  const maySleep = service.current.spec.scaling?.min === 0 && !isStopped(service.current.spec);
+  const isRouteEmpty = route !== undefined && endpoints.length === 0;
   const set = newEndpointSet({
     serviceId,
     serviceName: service.current.spec.name,
@@ -49,8 +54,8 @@ export function endpointSetOf(
     route,
     moreRoutes,
     maintenance: route && closureOf(view, service.current.spec),
-    endpoints: ingress === undefined ? [] : endpointsOf(view, service, ingress),
-    holdsRequests: service.current.spec.scaling?.min === 0 && !isStopped(service.current.spec),
+    endpoints,
+    holdsRequests: maySleep || (isRouteEmpty && isRestartPlanned(view, service)),
     trialVersion: route === undefined ? 0 : trialVersion(service.lifecycle),
     balancing: balancingOf(service.current.spec.labels),
   });

@@ -17,6 +17,7 @@ import { mayMigrate } from '../../lifecycle/tie.ts';
 import { isServing } from '../../specs/tasks/serving.ts';
 import { maxErrorsDefault } from '../../specs/services/rollout-labels.ts';
 import type { DecideTime } from '../../store/decider.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
@@ -134,7 +135,11 @@ export class UpdateWatch {
       0,
     );
     const unanswered = tally.unanswered + (traffic.fault === '' ? 0 : lost);
-    return { ...status, traffic: { ...traffic, tally: { ...tally, unanswered } } };
+    const { longestWaitMs: waitMs } = this.#read(Infinity, (one) => one >= status.specVersion);
+    const longestWaitMs = hasFeature(this.#view, 'plannedRestarts')
+      ? Math.max(Math.ceil(waitMs), traffic.tally?.longestWaitMs ?? 0)
+      : 0;
+    return { ...status, traffic: { ...traffic, tally: { ...tally, unanswered, longestWaitMs } } };
   }
 
   /** Missing figures only make the samples smaller, so they cannot fail an update. */

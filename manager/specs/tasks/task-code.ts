@@ -18,6 +18,7 @@ const byErrorCode: ReadonlyMap<string, ReportedCode> = new Map([
   ['unhealthy', 'unhealthy'],
   ['ended-unhealthy', 'unhealthy'],
   ['exited', 'exited'],
+  ['not-runnable', 'failed'],
   ['reboot', 'failed'],
 ]);
 

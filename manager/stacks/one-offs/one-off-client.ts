@@ -108,7 +108,8 @@ function statusOf(view: StoreView, id: string): OneOffStatus {
 
 function stateOf(view: StoreView, task: TaskRow): OneOffStatus {
   const { reportedState: state, exitCode } = task;
-  if (state === TaskState.complete || reportedCode(task) === 'exited')
+  const hasExited = reportedCode(task) === 'exited' || task.errorCode === 'not-runnable';
+  if (state === TaskState.complete || hasExited)
     return { State: 'ended', Message: '', ExitCode: exitCode };
   const Message = taskError(task, view);
   if (isOver(task)) {

@@ -66,7 +66,7 @@ export function withLoginWaits(members: readonly ServicePlan[]): readonly Servic
       ([was, is]) =>
         !was.guards?.forwardAuth && created.includes(is.guards?.forwardAuth?.service ?? ''),
     );
-    return waits ? { ...one, downtime: 'brief' } : one;
+    return waits ? { ...one, downtime: 'brief', requestsWait: false } : one;
   });
 }
 

@@ -458,6 +458,11 @@ function shown(service: ServicePlan, outcome: TrialOutcome | undefined): Planned
     Node: outcome?.node,
     SharesNodeWith: outcome?.sharesNodeWith ?? [],
     Downtime: service.downtime,
+    ...(service.downtime === 'brief' &&
+      service.requestsWait === true && {
+        RequestsWait: true,
+        MayShareVolumes: service.mayShareVolumes,
+      }),
     ...(service.isReadinessUnknown === true && { ReadinessUnknown: true }),
     ...(service.isFinished === true && { Finished: true }),
   };

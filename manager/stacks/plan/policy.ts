@@ -1,11 +1,21 @@
-// The volume policy that a release gives a service.
+// The volume policy that a release gives a service, and the update order that follows from it.
+import { databaseOfImage } from '../../../common/pure/volumes/databases.ts';
+import { labelWord } from '../../../common/pure/labels/labels.ts';
 import type { ProjectService } from '../../../proto/ports/stack-api.ts';
-import { VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { UpdateOrder, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { imageOf } from '../../images/rules/image-fetch.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { labelledPolicy, policyLabel } from '../../volumes/rules/policy.ts';
+import { hasImageVolumes } from '../../volumes/rules/slots.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { allowsWriters, isShipped, replicasAtMost } from '../../volumes/rules/databases/writers.ts';
+import {
+  allowsWriters,
+  commonMounts,
+  databaseIn,
+  isShipped,
+  replicasAtMost,
+} from '../../volumes/rules/databases/writers.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';
 
@@ -28,6 +38,28 @@ export function withSharedCopies(
   );
   if (isSplit || (before && labelledPolicy(before) === VolumePolicy.volumesPerNode)) return spec;
   return { ...spec, labels: new Map([...spec.labels, [policyLabel, 'shared']]) };
+}
+
+/** True if nothing but volumes without a database keeps a new task from starting beside the old one. */
+export function mayOverlap(view: StoreView, { spec, volumeFacts }: ProjectService): boolean {
+  if (volumeFacts?.decideOrder !== true || spec.mode?.mode?.kind !== 'replicated') return false;
+  const stored = serviceNamed(view, spec.name)?.current.spec ?? spec;
+  const hasDatabase =
+    volumeFacts.databases.size > 0 ||
+    databaseOfImage(imageOf(spec)) !== undefined ||
+    [spec, stored].some((one) => commonMounts(one).some((mount) => databaseIn(view, one, mount)));
+  return !hasDatabase && !hasImageVolumes(view, stored);
+}
+
+/** Lets a service start first if its project declares its volumes `shared`. */
+export function withSharedOrder(view: StoreView, wanted: ProjectService): ProjectService {
+  const { spec, volumeFacts } = wanted;
+  const isShared = volumeFacts?.isDeclared && labelWord(spec.labels, policyLabel) === 'shared';
+  if (!isShared || !mayOverlap(view, wanted)) return wanted;
+  const [update, rollback] = [spec.update, spec.rollback].map(
+    (config) => config && { ...config, order: UpdateOrder.startFirst },
+  );
+  return { ...wanted, spec: { ...spec, update, rollback } };
 }
 
 function sharesCopiesByDefault(spec: ServiceSpec): boolean {

@@ -33,7 +33,7 @@ export function withMovedRoutes(
       .filter(({ spec }) => commonHosts(routesOf(one.spec), routesOf(spec)).length === 0)
       .map(({ name }) => name);
     const changes = [...one.changes, `its route passes to ${shortList(names)}`];
-    return names.length === 0 ? one : { ...one, changes, downtime: 'brief' };
+    return names.length === 0 ? one : { ...one, changes, downtime: 'brief', requestsWait: false };
   });
 }
 

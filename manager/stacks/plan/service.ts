@@ -1,5 +1,5 @@
 // Decides what a release does with one service, by admitting its spec on the plan's view.
-import { replicasUnder } from '../../store/replicas.ts';
+import { isStopped, replicasUnder } from '../../store/replicas.ts';
 import type { ProjectService } from '../../../proto/ports/stack-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
@@ -15,6 +15,7 @@ import { isSameContainer, routePorts } from '../../specs/tasks/same-container.ts
 import { retargetsPort, servedTargets } from '../../specs/tasks/readiness.ts';
 import { hasHealthCheck } from '../../specs/tasks/serving.ts';
 import { isJobSpec } from '../../store/job.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -28,7 +29,7 @@ import { admitService, type AdmissionParts } from '../../controlapi/services/adm
 import { scheduledJobWarning } from '../../../common/pure/labels/label-warnings.ts';
 import { modeName, removeServiceChange, serviceNamed } from '../../controlapi/services/service.ts';
 import type { PlanDraft } from './draft.ts';
-import { declaresPolicy, withSharedCopies } from './policy.ts';
+import { declaresPolicy, mayOverlap, withSharedCopies, withSharedOrder } from './policy.ts';
 import { isOfStopped } from '../rules/stopped.ts';
 import { unbuiltId } from './images.ts';
 import { isSameButIdleLinks } from './links.ts';
@@ -59,6 +60,9 @@ export interface ServicePlan
     > {
   readonly changes: readonly string[];
   readonly downtime: PlannedService['Downtime'];
+  /** The requests of its routes wait during a `brief` downtime. */
+  readonly requestsWait?: boolean;
+  readonly mayShareVolumes?: boolean;
   readonly isReadinessUnknown?: boolean;
   readonly isFinished?: boolean;
   /** The services that get this pruned service's route with the verdict. */
@@ -96,9 +100,10 @@ export function planService(given: ServiceContext, wanted: WantedService): Servi
     isImagePending: wanted.pendingImage !== undefined,
   };
   const context = { ...given, admission };
+  const ordered = withSharedOrder(draft.view, wanted);
   const spec = ownedSpec(
     draft.stack,
-    withoutLinkAliases(draft.view, withSharedCopies(draft.view, wanted), wanted),
+    withoutLinkAliases(draft.view, withSharedCopies(draft.view, ordered), wanted),
   );
   if (before === undefined) return planCreation(context, { ...wanted, spec });
   if (stackOf(before.current.spec) !== draft.stack) {
@@ -164,7 +169,13 @@ function planUpdate(
     replacesTasks(current.spec, plain.spec) ||
     (differs && before.job !== undefined);
   const causes = rolls ? [] : restartCauses(context, wanted, before);
-  const base = { ...wanted, id, before };
+  // Only a data rollback recreates without running jobs, and it stops everything.
+  const stopsAll = wanted.recreate === true && !context.runsJobs;
+  const requestsWait =
+    hasFeature(draft.view, 'plannedRestarts') &&
+    !stopsAll &&
+    [current.spec, plain.spec].every((one) => one.route !== undefined && !isStopped(one));
+  const base = { ...wanted, id, before, requestsWait };
   if (!differs && causes.length === 0)
     return {
       ...base,
@@ -178,8 +189,7 @@ function planUpdate(
   const change = causes.length > 0 && before.job === undefined ? admit(1) : plain;
   const restarts = rolls || causes.length > 0;
   const usual = restarts ? downtimeOf(draft.view, before, change.spec) : 'none';
-  // Only a data rollback recreates without running jobs, and it stops everything.
-  const downtime = wanted.recreate === true && !context.runsJobs ? 'brief' : usual;
+  const downtime = stopsAll ? 'brief' : usual;
   const isReadinessUnknown =
     restarts && downtime === 'none' && !awaitsReadiness(draft.view, before, change.spec);
   const hold = restarts ? nodeHold(draft.view, before) : undefined;
@@ -206,6 +216,8 @@ function planUpdate(
     changes: changes.length > 0 ? changes : [derivedChange(current.spec, plain.spec)],
     restarts,
     downtime,
+    mayShareVolumes:
+      usual === 'brief' && !admission.declaresPolicy && mayOverlap(draft.view, wanted),
     isReadinessUnknown,
   };
 }

@@ -1,5 +1,11 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { Facet, newService, type Service, type ServiceJob } from '../../../proto/gen/objects.ts';
+import {
+  Facet,
+  newService,
+  type Service,
+  type ServiceJob,
+  type ServiceLifecycle,
+} from '../../../proto/gen/objects.ts';
 import { LinkRole, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import {
@@ -14,7 +20,7 @@ import {
 } from '../buckets.ts';
 import { dependenciesOf, dependentsKey } from '../dependency-label.ts';
 import { earlierAfter } from '../earlier-spec.ts';
-import { hasFeature } from '../levels.ts';
+import { hasFeature, levelNeeded } from '../levels.ts';
 import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
 import type { ServiceRow } from '../rows.ts';
 import { shareTask } from '../shared-task.ts';
@@ -72,6 +78,10 @@ export const services: TableDescription<ServiceRow, Service> = {
       facet: Facet.lifecycle,
       kind: 'serviceLifecycle',
       property: 'lifecycle',
+      levelOf: ({ traffic }: ServiceLifecycle) =>
+        levelNeeded({
+          plannedRestarts: [traffic?.offset, traffic?.tally].some((one) => one?.longestWaitMs),
+        }),
       versionProperty: 'lifecycleVersion',
       isDeletable: true,
     }),

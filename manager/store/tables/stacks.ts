@@ -84,6 +84,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
         levelNeeded({
           databaseReturns: [...removed, ...history].some(({ returns }) => returns.length > 0),
           postgresUpgrades: [...removed, ...history].some(({ upgrades }) => upgrades.length > 0),
+          plannedRestarts: [...removed, ...history].some(({ tally }) => tally?.longestWaitMs),
           neededCheckpoints: [...removed, ...history].some((one) => one.checkpoint?.isNeeded),
         }),
     },

@@ -197,6 +197,7 @@ function readService(fields: JsonFields, name: string, names: ReadonlySet<string
     variableFacts: readVariables(fields.child('Variables')),
     volumeFacts: volumes && {
       isDeclared: volumes.flag('Declared'),
+      decideOrder: volumes.flag('DecideOrder'),
       dataCopies: volumes.texts('DataCopies'),
       databases: new Map(
         volumes.children('Databases').map((one) => [one.text('Volume'), one.text('Name')]),

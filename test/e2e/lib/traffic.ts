@@ -31,6 +31,7 @@ export class Traffic implements AsyncDisposable {
   /**
    * @param perSecond requests a second, each on a connection of its own.
    * @param routeHost the host name of an HTTP route. With it, the requests share keep-alive connections.
+   * @param kind `notes` numbers the requests, and makes every second one a POST.
    */
   constructor(
     engine: Pick<Dockerd, 'inside'>,
@@ -38,6 +39,7 @@ export class Traffic implements AsyncDisposable {
     perSecond = 50,
     address = '127.0.0.1',
     routeHost = '',
+    kind: 'plain' | 'notes' = 'plain',
   ) {
     const [program = '', ...prefix] = engine.inside;
     const script = join(import.meta.dirname, 'traffic', 'main.ts');
@@ -49,6 +51,7 @@ export class Traffic implements AsyncDisposable {
       String(perSecond),
       address,
       routeHost,
+      kind,
     ];
     this.#child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] });
     this.#child.stdout?.setEncoding('utf8');

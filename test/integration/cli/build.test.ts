@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer, request } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { openRelay } from '../../../cli/platform/api-relay.ts';
@@ -148,6 +149,40 @@ test("a build starts on the base's last digest, and the registry's response deci
   expect(await deployOn('one', one)).toEqual({
     keys: [two, one],
     err: expect.stringMatching(/starting again\nskipping the build of web.*\n.*planned/),
+  });
+});
+
+test('a changed variable does not wait for the lookup of the base, but an unchanged project does', async () => {
+  const stack = 'POST /shoal/stacks/shop';
+  write('compose.yaml', 'name: shop\nservices: { web: { build: app } }');
+  daemon.answer('GET /shoal/images', {
+    json: [{ Tag: 'shop-web:latest', ID: 'held', Current: true }],
+  });
+  daemon.answer(`${stack}/builds/find`, { json: { ID: 'held' } });
+  daemon.answer(`${stack}/builds/record`, { json: {} });
+  const deployOn = async (digest: string, Unchanged: boolean) => {
+    const steps: string[] = [];
+    const released = Promise.withResolvers<void>();
+    engine.answer('GET /distribution/base:latest/json', async () => {
+      await Promise.race([released.promise, sleep(1000)]);
+      steps.push('lookup');
+      return { json: { Descriptor: { digest } } };
+    });
+    const lists = { Services: [], Creates: [], Questions: [], Errors: [], Warnings: [] };
+    daemon.answer(`${stack}/plan`, { json: { Stack: 'shop', Basis: '1', Unchanged, ...lists } });
+    daemon.answer(`${stack}/releases`, () => {
+      steps.push('release');
+      released.resolve();
+      return { status: 400, json: { message: 'released' } };
+    });
+    const args = ['deploy', '--project-directory', daemon.folder];
+    return { steps, err: (await runShoal(daemon.host, args, '', variables())).err };
+  };
+  await deployOn('one', true);
+  expect((await deployOn('one', true)).steps).toEqual(['lookup', 'release']);
+  expect(await deployOn('two', false)).toEqual({
+    steps: ['release', 'lookup'],
+    err: expect.stringContaining('which the next deploy builds on'),
   });
 });
 

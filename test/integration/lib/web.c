@@ -7,6 +7,7 @@
  *   GET /client      the client's address, which it also logs as `client ADDRESS`
  *   GET /env?NAME    value of an environment variable
  *   GET /socket      switches protocols like a WebSocket, then answers whatever arrives with the host name; it has no idle timeout
+ *   /note?WORD       with any method, appends WORD to the file /data/notes
  *   GET /slow?ms=N   100,000 bytes, spread over N milliseconds: 1000 times a, 1000 times b and so on, after z again a
  *
  * `web health` is the health check. PORT (80), START_DELAY_MS, EXIT_AFTER_MS and EXIT_CODE, IGNORE_TERM=1 come from the environment, and
@@ -157,6 +158,11 @@ static void serve(int client, int *sick) {
     const char *value = getenv(name);
     answer(client, 200, value ? value : "");
     return;
+  }
+  if (sscanf(request, "%*s /note?%255[A-Za-z0-9_]", name) == 1) {
+    int notes = open("/data/notes", O_WRONLY | O_APPEND | O_CREAT, 0644);
+    dprintf(notes, "%s\n", name);
+    close(notes);
   }
   if (sscanf(request, "GET /say?%255[A-Za-z0-9_]", name) == 1) {
     printf("%s\n", name);

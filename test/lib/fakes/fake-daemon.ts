@@ -35,7 +35,7 @@ export interface FakeAnswer {
   readonly silent?: boolean;
 }
 
-type Answerer = FakeAnswer | ((request: SeenRequest) => FakeAnswer);
+type Answerer = FakeAnswer | ((request: SeenRequest) => FakeAnswer | Promise<FakeAnswer>);
 
 /** What an empty cluster answers to the requests that many commands make on the side. */
 const usualAnswers: readonly (readonly [route: RegExp, json: unknown])[] = [
@@ -114,7 +114,7 @@ export class FakeDaemon implements AsyncDisposable {
     const route = this.#routes.get(key) ?? (usual && { json: usual[1] });
     // The client pings before its first write, and only a test that scripts the ping sees it.
     if (route !== undefined || seen.path !== '/_ping') this.requests.push(seen);
-    const answer = typeof route === 'function' ? route(seen) : route;
+    const answer = typeof route === 'function' ? await route(seen) : route;
     if (answer?.hangUp === true) {
       request.socket.destroy();
       return;

@@ -182,7 +182,7 @@ export class Downtime {
         .filter((run) => run.startedMs >= beganMs && run.process.defect === defect);
       // The probes of a quiet site begin once all its replicas are up.
       const first = runs.at(defect === 'errors' ? -1 : 0);
-      const harms = defect === 'errors' || /down until/.test(command.text);
+      const harms = defect === 'errors' || /down until|requests wait/.test(command.text);
       const what = defect === 'deaf' || defect === 'unhealthy' ? 'never ready' : defect;
       const fromMs = harms ? first?.startedMs : first && this.#aloneSinceMs(command);
       if (fromMs === undefined) return [];
@@ -306,6 +306,6 @@ export class Downtime {
 function announces({ text }: Command, { container, stack, role }: Process): boolean {
   const name = container.name.split('.')[0].slice(stack.length + 1);
   // No plan knows that a `VOLUME` of the image will take over the data's path.
-  const words = role === 'db' ? '(?:down until|volumes -|image )' : 'down until';
+  const words = role === 'db' ? '(?:down until|volumes -|image )' : '(?:down until|requests wait)';
   return new RegExp(`^(?:\\S+ ${name} .*${words}|- ${name} )`, 'm').test(text);
 }

@@ -21,6 +21,7 @@ export class VersionCounter {
   #newlyRefused = 0;
   #newlyStalled = 0;
   #latencySumMs = 0;
+  #longestWaitMs = 0;
   /** The end times of requests minus their start times. Adding the time for each open one gives the integral. */
   #busyMs = 0;
   #inFlight = 0;
@@ -60,6 +61,11 @@ export class VersionCounter {
   brokeOff(): void {
     this.#errors += 1;
     this.#changed();
+  }
+
+  /** Notes for how long a request was held before it went to this version. */
+  waited(waitMs: number): void {
+    this.#longestWaitMs = Math.max(this.#longestWaitMs, waitMs);
   }
 
   retried(): void {
@@ -102,6 +108,7 @@ export class VersionCounter {
       newlyRefused: this.#newlyRefused,
       newlyStalled: this.#newlyStalled,
       latencySumMs: this.#latencySumMs,
+      longestWaitMs: this.#longestWaitMs,
       busyMs: Math.max(0, this.#busyMs + this.#inFlight * nowMs),
       inFlight: this.#inFlight,
       hanging: this.#hanging,
@@ -109,6 +116,7 @@ export class VersionCounter {
     };
     [this.#requests, this.#errors, this.#retried, this.#latencySumMs] = [0, 0, 0, 0];
     [this.#abandoned, this.#clientErrors, this.#newlyRefused, this.#newlyStalled] = [0, 0, 0, 0];
+    this.#longestWaitMs = 0;
     this.#busyMs = -this.#inFlight * nowMs;
     return figures;
   }

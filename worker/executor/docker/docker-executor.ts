@@ -31,10 +31,11 @@ import { endedWithEngine } from './engine-shutdown.ts';
 import { EngineWatch, type EngineWatchParts } from './engine-watch.ts';
 import { ExecutorEventQueue } from './executor-event-queue.ts';
 import { withFileMounts } from './file-mounts.ts';
+import { execFailure } from './exec-failure.ts';
 import { ImagePlatforms } from './image-platforms.ts';
 import { Images, type ImagesParts } from './images.ts';
 import { isKeptName, keptName, taskLabels } from '../../../common/pure/docker/task-labels.ts';
-import { unlessCode } from '../../../common/run/failures.ts';
+import { orUndefined, unlessCode } from '../../../common/run/failures.ts';
 import { mayLeaveVolumes } from '../../task/image-volumes.ts';
 import { LogRotation } from './log-rotation.ts';
 import { taskName } from './names.ts';
@@ -492,7 +493,7 @@ export class DockerExecutor implements Executor {
 
   /**
    * Returns the container's state, and adds an explanation to the exit code if the image was built
-   * for another architecture.
+   * for another architecture, or its program cannot be executed.
    */
   async #explained(details: ContainerDetails, signal: AbortSignal): Promise<ContainerView> {
     const plain = containerView(details);
@@ -501,6 +502,11 @@ export class DockerExecutor implements Executor {
     if (view.state !== 'exited' || view.exitCode === 0 || view.error || view.exitCause) return view;
     const architecture = this.#description.platform?.architecture ?? '';
     const reason = await this.#platforms.mismatch(details.Image, architecture, signal);
+    const failure = await orUndefined(
+      execFailure(this.#parts.engine, details, view, signal),
+      signal,
+    );
+    if (failure) return { ...view, exitCause: reason || failure, isNotRunnable: true };
     return reason === '' ? view : { ...view, exitCause: reason };
   }
 

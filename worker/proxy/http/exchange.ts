@@ -409,7 +409,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     if (check.begin()) check.flushRequest();
   }
 
-  /** Lets a request that no task takes wait, if its service scales to zero. The managers see it in flight, and start the service. */
+  /** Lets a request that no task takes wait, if its service is in a planned restart or scales to zero. The managers see it in flight, and wake the service. */
   #holdOrFail(failure: LocalResponse): void {
     const { router, held, clock } = this.#context;
     const { route, request } = this.#forward;
@@ -535,6 +535,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     if (backend === undefined) return false;
     this.#backend = backend;
     this.#countFor(backend.target.specVersion, nowMs);
+    if (this.#heldSinceMs !== undefined) this.#counter?.waited(nowMs - this.#heldSinceMs);
     const protocol =
       route.config.h2c && request.upgrade.toLowerCase() !== 'websocket' ? 'h2c' : 'http1';
     const pool = this.#context.backends.acquire(backend, protocol);

@@ -48,7 +48,7 @@ interface Queue {
 }
 
 /**
- * The requests that wait for a service that scales to zero. One of them at a time tries to connect, and its success releases the next, so that they
+ * The requests that wait for a service that wakes or restarts. One of them at a time tries to connect, and its success releases the next, so that they
  * do not overflow the task's listen backlog. A full backlog stalls that attempt for a second; meanwhile each response releases one request.
  * The timer runs only while a request waits.
  */

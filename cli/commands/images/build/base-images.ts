@@ -65,14 +65,24 @@ export class BaseImages {
     if (kept.last !== '') this.#guesses.set(key, Promise.resolve({ identity: kept.last }));
   }
 
-  /** Runs `work` beside the lookups, and ends the guessing. If a guess was wrong, it aborts `work`, ignores its outcome and returns false. */
-  async confirm(work?: (misguessed: AbortSignal) => Promise<void>): Promise<boolean> {
+  /**
+   * Runs `work` beside the lookups, and ends the guessing. If a guess was wrong, it aborts `work`, ignores its outcome and returns false.
+   * @param work returns true to accept the guesses without waiting for the lookups
+   */
+  async confirm(work: (misguessed: AbortSignal) => Promise<boolean | void>): Promise<boolean> {
     const { signal } = this.#guesses.size > 0 ? this.#misguessed : new AbortController();
-    const done = work?.(signal);
-    await Promise.allSettled([done, ...this.#found.values()]);
+    const done = work(signal);
+    const isAccepted = await done.catch(() => false);
+    if (isAccepted !== true) await Promise.allSettled(this.#found.values());
     this.#guesses.clear();
     if (!signal.aborted) await done;
     return !signal.aborted;
+  }
+
+  /** Waits for the lookups, and returns true if a guess was wrong. */
+  async wasMisguessed(): Promise<boolean> {
+    await Promise.allSettled(this.#found.values());
+    return this.#misguessed.signal.aborted;
   }
 
   /** Replaces an outdated copy in the engine, which a build would use. @throws CliError */

@@ -101,19 +101,23 @@ function serviceText(stack: string, service: PlannedService): string {
   const { Action, Job, Changes, Node, SharesNodeWith, Downtime } = service;
   if (Action === 'remove')
     return `${['remove', ...Changes].join(' ')}${Downtime === 'none' ? '' : `; ${downtimes[Downtime]}`}; its volumes stay`;
-  const downtime = service.ReadinessUnknown
-    ? 'may be down until the new task is ready'
-    : downtimes[Downtime];
   const restarts = !Job && Action !== 'create' && Action !== 'unchanged';
   return [
     `${Action}${Job ? ' job' : ''}${Changes.length > 0 ? `: ${Changes.join(Action === 'create' ? ', ' : '; ')}` : ''}`,
     rerunText(stack, service),
     Node ? `on ${Node}` : '',
     SharesNodeWith.length > 0 ? `shares a node with ${shortList(SharesNodeWith)}` : '',
-    restarts ? downtime : '',
+    restarts ? downtimeText(service) : '',
   ]
     .filter(Boolean)
     .join('; ');
+}
+
+function downtimeText(service: PlannedService): string {
+  if (service.ReadinessUnknown) return 'may be down until the new task is ready';
+  if (!service.RequestsWait) return downtimes[service.Downtime];
+  const advice = ' (if two versions may use its data at once, set "volumes: shared" under x-shoal)';
+  return `requests wait for the new task${service.MayShareVolumes ? advice : ''}`;
 }
 
 /** Compose would start the same container again in both cases. */

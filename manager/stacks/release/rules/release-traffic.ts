@@ -35,6 +35,7 @@ function sumOf(tallies: readonly RequestTally[]): RequestTally | undefined {
     failed: tallies.reduce((sum, { failed }) => sum + failed, 0),
     unanswered: tallies.reduce((sum, { unanswered }) => sum + unanswered, 0),
     clientErrors: tallies.reduce((sum, { clientErrors }) => sum + clientErrors, 0),
+    longestWaitMs: Math.max(...tallies.map(({ longestWaitMs }) => longestWaitMs)),
     isIncomplete: tallies.some(({ isIncomplete }) => isIncomplete),
   });
 }

@@ -1,10 +1,11 @@
 /**
- * Sends HTTP requests until its input ends: `main.ts PORT REQUESTS_PER_SECOND ADDRESS [ROUTE_HOST]`.
+ * Sends HTTP requests until its input ends: `main.ts PORT REQUESTS_PER_SECOND ADDRESS [ROUTE_HOST [notes]]`.
  *
  * Writes one line of JSON for each request: `{"atMs":…,"replica":"…"}` or `{"atMs":…,"error":"…"}`. Every request has a
  * connection of its own and 5 s; a slow one does not hold up the next. Requests for a route's host share keep-alive connections.
+ * With `notes`, the requests go to `/note?0`, `/note?1` and so on, every second one is a POST, and each has 70 s.
  */
-import { Agent, get } from 'node:http';
+import { Agent, request } from 'node:http';
 
 const port = Number(process.argv[2]);
 const periodMs = 1000 / Number(process.argv[3]);
@@ -13,8 +14,10 @@ const routeHost = process.argv[5];
 const route = routeHost
   ? { agent: new Agent({ keepAlive: true }), headers: { host: routeHost } }
   : {};
-const limitMs = 5_000;
+const sendsNotes = process.argv[6] === 'notes';
+const limitMs = sendsNotes ? 70_000 : 5_000;
 
+let sent = 0;
 let open = 0;
 let isEnding = false;
 
@@ -26,7 +29,10 @@ function ask(): void {
     open -= 1;
     if (isEnding && open === 0) process.exit(0);
   };
-  const call = get({ host, port, agent: false, timeout: limitMs, ...route }, (response) => {
+  const note = sendsNotes && { path: `/note?${sent}`, method: sent % 2 === 0 ? 'GET' : 'POST' };
+  sent += 1;
+  const options = { host, port, agent: false, timeout: limitMs, ...route, ...note };
+  const call = request(options, (response) => {
     let text = '';
     response.setEncoding('utf8');
     response.on('data', (chunk: string) => {
@@ -47,6 +53,7 @@ function ask(): void {
   call.once('error', (error) => {
     finish({ error: error.message });
   });
+  call.end();
 }
 
 const timer = setInterval(ask, periodMs);

@@ -91,6 +91,10 @@ class Rig extends ReleasesRig {
     }
   }
 
+  noteWait(waitMs) {
+    this.#meter.counter(this.web.id, this.web.current.version).waited(waitMs);
+  }
+
   #request(route) {
     const backend = this.pick(route);
     const status = { 'web:hangs': 499, 'web:empty': 404 }[this.imageOf(backend)];
@@ -138,6 +142,16 @@ class Rig extends ReleasesRig {
 }
 
 describe('an update', () => {
+  test('gives the longest wait for its own tasks in its verdict', async () => {
+    const rig = await Rig.start(1);
+    rig.noteWait(9000);
+    const { Release } = await rig.start(project('web:e00', 1));
+    rig.load(1);
+    rig.noteWait(2340);
+    rig.load(60);
+    expect((await rig.status(Release)).Traffic).toMatch(/0 failed; the longest wait was 2.4 s$/);
+  });
+
   test.each([1, 4])('of %i replicas that answers 500 is rolled back', async (replicas) => {
     const rig = await Rig.start(replicas, judged);
     await rig.roll('web:e100');

@@ -92,6 +92,28 @@ test.each([
   expect(told()).toBe(TaskState.shutdown);
 });
 
+test('compose restart suspends a task only when every node holds its requests', async () => {
+  const labels = new Map([['com.docker.stack.namespace', 'bar']]);
+  await change(putValue('shop', { kind: 'serviceSpec', value: { ...shop(), labels } }));
+  const steps = [objects.newCommandStep({ serviceId: 'shop', action: 'start' })];
+  const commands = [objects.newStackCommand({ verb: 'restart', steps })];
+  const releases = objects.newStackReleases({ commands });
+  await change(createOp({ kind: 'stack', value: objects.newStack({ id: 'bar', releases }) }));
+  const one = await connect('one');
+  const two = await connect('two');
+  const before = one.assignments.last.version;
+  const stopped = new Map([...labels, ['shoal.stopped', 'true']]);
+  await change(putValue('shop', { kind: 'serviceSpec', value: { ...shop(), labels: stopped } }));
+  expect(two.set()).toMatchObject({ endpoints: [], holdsRequests: true });
+  await one.follow();
+  expect(one.assignments.last.version).toBe(before);
+  await two.follow();
+  expect(one.assignments.last.version).toBeGreaterThan(before);
+  // As when `compose stop` takes the service over.
+  await change(putValue('bar', { kind: 'stackReleases', value: objects.newStackReleases() }));
+  expect(two.set().holdsRequests).toBe(false);
+});
+
 test('the settings reach the nodes with the topology', async () => {
   await change(createOp({ kind: 'cluster', value: objects.newCluster({ id: 'c' }) }));
   const { endpoints } = await connect('one');

@@ -351,6 +351,24 @@ describe('images', () => {
     ]);
   });
 
+  it("are not runnable if the runtime's error ends the log of a short run", async () => {
+    const { executor, engine, clock, run, launch } = makeWorld();
+    const error = 'exec /start.sh: no such file or directory';
+    const programs = [
+      { lines: [error], exitAfterMs: 1, exitCode: 255 },
+      { lines: ['PHP Fatal error: connection refused'], exitAfterMs: 1, exitCode: 255 },
+      { lines: [error], exitAfterMs: 5000, exitCode: 1 },
+    ];
+    const found = [];
+    for (const [at, program] of programs.entries()) {
+      engine.addImage({ reference: `app:${at}`, program });
+      await launch(assignmentOf(`task${at}`, { image: `app:${at}` }));
+      await clock.advance(5010);
+      found.push((await run(executor.inspect(`task${at}`, signal)))?.isNotRunnable);
+    }
+    expect(found).toEqual([true, undefined, undefined]);
+  });
+
   it('tell how far their pull is to all who wait, also to those who come later, and rarely', async () => {
     const { executor, engine, clock, run } = makeWorld();
     engine.addImage({ reference: 'slow:1', isLocal: false, pullMs: 5000 });

@@ -1,4 +1,4 @@
-// Requests for a service that scales to zero.
+// Requests for a service that wakes or restarts.
 import { expect, it } from 'vitest';
 import { newProxyCertificates } from '../../../../../proto/gen/node.ts';
 import { newRouteGuards } from '../../../../../proto/gen/specs.ts';
@@ -31,6 +31,23 @@ it('reports waiting requests, and serves them with their bodies once a task list
   expect(clients.map(statuses)).toEqual([[200], [200]]);
   expect(stage.arrivals.find(({ text }) => text.startsWith('POST')).peer.text).toMatch(/order$/);
   expect(await versions(stage)).toMatchObject([{ errors: 0, retried: 0, inFlight: 0 }]);
+});
+
+it('sends a held request once when the restart ends, and reports its wait', async () => {
+  await using stage = await start();
+  const client = await stage.send(post);
+  await stage.clock.advance(2_000);
+  await stage.route([route([1])]);
+  expect([statuses(client), stage.arrivals.length]).toEqual([[200], 1]);
+  const waits = (await versions(stage)).map(({ longestWaitMs }) => longestWaitMs);
+  expect(Math.max(...waits)).toBeCloseTo(2_000, -2);
+});
+
+it('answers the held requests at once when the successor fails', async () => {
+  await using stage = await start();
+  const clients = [await stage.send(post), await stage.send(head())];
+  await stage.route([route([])]);
+  expect(clients.map(statuses)).toEqual([[503], [503]]);
 });
 
 it('releases no further request while the task has not accepted the previous one', async () => {

@@ -1,0 +1,128 @@
+// What a proxy is told while a route has no task, and what the plan says about that.
+import { describe, expect, test } from 'vitest';
+
+import { endpointFeed } from '../../../../manager/agents/dispatcher/endpoint-feed.ts';
+import { endpointSetOf } from '../../../../manager/agents/dispatcher/endpoint-set.ts';
+import { isLive } from '../../../../manager/store/task-state.ts';
+import { putOperation } from '../../../../manager/volumes/rules/changes.ts';
+import * as objects from '../../../../proto/gen/objects.ts';
+import { NodeAvailability, UpdateOrder } from '../../../../proto/gen/specs.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const { NodeState, TaskState, VolumeOperationKind, VolumeOperationState } = objects;
+const route = { host: 'shop.test', port: 80 };
+const more = { volumes: { data: { name: 'data' } } };
+const mounted = (target) => ({ volumes: [{ type: 'volume', source: 'data', target }] });
+const site = (keys = {}) => ({ web: { 'x-shoal': { route }, ...mounted('/uploads'), ...keys } });
+const changed = { environment: { A: '1' } };
+
+/** Follows the endpoint feed after each log entry, and lists how a proxy's treatment of requests changes. */
+async function deployed(keys = {}) {
+  const rig = new ReleasesRig();
+  await rig.deploy(site(keys), more);
+  const { id } = rig.named('web');
+  const seen = ['served'];
+  const feed = endpointFeed(() => rig.view);
+  const watcher = rig.fixture.store.watch(undefined, () => undefined);
+  const apply = rig.fixture.store.apply.bind(rig.fixture.store);
+  rig.fixture.store.apply = (entry) => {
+    const result = apply(entry);
+    for (const event of watcher.take().events ?? []) feed.note(event);
+    if (!feed.take().includes(id)) return result;
+    const { endpoints, holdsRequests } = endpointSetOf(rig.view, id, 1);
+    const treatment = endpoints.length > 0 ? 'served' : holdsRequests ? 'held' : '503';
+    if (treatment !== seen.at(-1)) seen.push(treatment);
+    return result;
+  };
+  return { rig, seen };
+}
+
+const liveTask = (rig) => [...rig.view.tasks()].find(isLive);
+const command = (rig, Verb) =>
+  rig.api.stacks.command(rig.caller, 'shop', { Verb, Waves: [[rig.named('web').id]] });
+const drain = (rig, id) => rig.nodeSpec(id, { availability: NodeAvailability.drain });
+
+function backUp(rig) {
+  const kind = VolumeOperationKind.operationBackup;
+  for (const state of [
+    VolumeOperationState.operationStopping,
+    VolumeOperationState.operationDone,
+  ]) {
+    const operation = objects.newVolumeOperation({ id: 'backup', kind, state });
+    rig.fixture.change({ ops: [putOperation('data', operation)] });
+    rig.run(5000);
+  }
+}
+
+describe('requests', () => {
+  const withoutData = { volumes: [] };
+
+  test.for([
+    ['a release', {}, (rig) => rig.deploy(site(changed), more)],
+    ['a backup that stops', {}, backUp],
+    ['compose restart', {}, (rig) => command(rig, 'restart')],
+    [
+      'a drain',
+      { ...withoutData, 'x-shoal': { route, drain: 'stop-first' } },
+      (rig) => drain(rig, liveTask(rig).nodeId),
+    ],
+  ])('wait throughout %s', async ([, keys, act]) => {
+    const { rig, seen } = await deployed(keys);
+    await act(rig);
+    rig.run(10_000);
+    expect(seen).toEqual(['served', 'held', 'served']);
+  });
+
+  test('get 503 once the successor has failed, and wait again during the rollback', async () => {
+    const { rig, seen } = await deployed();
+    await rig.deploy(site({ image: 'web:crash' }), more);
+    expect(seen).toEqual(['served', 'held', '503', 'held', 'served']);
+  });
+
+  test('get 503 once no node can take the successor', async () => {
+    const { rig, seen } = await deployed({
+      ...withoutData,
+      'x-shoal': { route, drain: 'stop-first' },
+    });
+    for (const id of ['n1', 'n2']) drain(rig, id);
+    rig.run(10_000);
+    expect(seen).toEqual(['served', 'held', '503']);
+  });
+
+  test.for([
+    ['a crash', (rig) => rig.report(liveTask(rig), TaskState.failed, 'task: non-zero exit (1)')],
+    ['the loss of the node', (rig) => rig.nodeState(liveTask(rig).nodeId, NodeState.nodeDown)],
+    ['compose stop', (rig) => command(rig, 'stop')],
+  ])('do not wait after %s', async ([, act]) => {
+    const { rig, seen } = await deployed(withoutData);
+    await act(rig);
+    rig.run(10_000);
+    expect(seen.slice(0, 2)).toEqual(['served', '503']);
+    expect(seen).not.toContain('held');
+  });
+});
+
+describe('the plan', () => {
+  const shared = { 'x-shoal': { route, volumes: 'shared' } };
+  const database = mounted('/var/lib/postgresql/data');
+  const stopFirst = { deploy: { update_config: { order: 'stop-first' } } };
+
+  test.for([
+    ['uploads', {}, ['brief', true, true]],
+    ['a database', database, ['brief', true, false]],
+    ['its own order', stopFirst, ['brief', true, false]],
+    ['no route', { 'x-shoal': {} }, ['brief', undefined, undefined]],
+    ['shared uploads', shared, ['none', undefined, undefined]],
+    ['a shared database', { ...shared, ...database }, ['brief', true, false]],
+    ['shared uploads and its own order', { ...shared, ...stopFirst }, ['brief', true, false]],
+  ])('of a service with %s', async ([, keys, expected]) => {
+    const rig = new ReleasesRig();
+    await rig.deploy(site(keys), more);
+    const { Plan } = await rig.deploy(site({ ...keys, ...changed }), more);
+    const [{ Downtime, RequestsWait, MayShareVolumes }] = Plan.Services;
+    expect([Downtime, RequestsWait, MayShareVolumes]).toEqual(expected);
+    const order = Downtime === 'none' ? UpdateOrder.startFirst : UpdateOrder.stopFirst;
+    expect(rig.named('web').current.spec.rollback.order).toBe(order);
+    expect((await rig.plan(site({ ...keys, ...changed }), more)).Unchanged).toBe(true);
+  });
+});
