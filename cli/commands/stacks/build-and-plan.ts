@@ -39,7 +39,9 @@ export async function buildAndPlan(
     if (!isPlanOnly && (await awaitSchedule(context, plan, signal))) return await ask();
     return await withImageHints(images, { plan, body }, signal);
   };
-  const unbuilt = await images.decide(prepared.recipes, signal, isPlanOnly ? undefined : request);
+  const pulls = body.Services.some(({ Pull }) => Pull);
+  const early = isPlanOnly ? undefined : request;
+  const unbuilt = await images.decide(prepared.recipes, signal, early, pulls);
   if (unbuilt) return await ask(unbuilt);
   if (isPlanOnly || (await images.mayBuildInVain(signal))) {
     const plan = await ask();

@@ -141,15 +141,7 @@ async function deployProject(
   };
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
   const mode = modeOf(flags);
-  await using images = new TimedImages({
-    context,
-    docker,
-    disk,
-    locate,
-    stack: name,
-    mode,
-    pulls: flags.pull,
-  });
+  await using images = new TimedImages({ context, docker, disk, locate, stack: name, mode });
   const planning = { name, project, body, prepared, images, isPlanOnly: flags.plan === true };
   const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
   const offer = new SnapshotOffer(context, { plan, paths, flags, known: known.Volumes });

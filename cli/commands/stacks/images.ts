@@ -24,8 +24,6 @@ interface ImageParts extends Omit<BuildParts, 'site' | 'bases'> {
   readonly mode: 'changed' | 'all' | 'missing' | 'none';
   /** For `missing`: true for an image that counts as missing, unless it is from these files. */
   readonly isWithdrawn?: (image: ListedImage) => boolean;
-  /** The user has asked for the newest images, so the lookups of the base images are always awaited. */
-  readonly pulls?: boolean | undefined;
   /** The command's flag for `all`, if that is not `--build`. */
   readonly forceFlag?: string;
 }
@@ -72,7 +70,8 @@ export class ProjectImages implements AsyncDisposable {
   /**
    * Finds out what must be built, and says so. It changes nothing.
    * @param plan lets it guess the base images, so that only `build` makes the decision final. If nothing is to be built, it runs beside their lookups.
-   *   A plan that changes something else than images does not wait for them at all, and a newer base is left to the next deploy.
+   *   A plan that changes only other things than images does not wait for them, and leaves a newer base to the next deploy.
+   * @param pulls the user has asked for the newest images, so the lookups are always awaited
    * @returns the result of `plan`, if that has run on a right guess
    * @throws CliError if the caller cannot build what is due
    */
@@ -80,6 +79,7 @@ export class ProjectImages implements AsyncDisposable {
     given: readonly Recipe[],
     signal: AbortSignal,
     plan?: (signal: AbortSignal) => Promise<StackPlan>,
+    pulls = false,
   ): Promise<StackPlan | undefined> {
     if (given.length === 0) return undefined;
     this.#usesGuess = false;
@@ -111,7 +111,7 @@ export class ProjectImages implements AsyncDisposable {
       const keepsImages = this.#targets.every(
         ({ tag, id, decision }) => id === this.#held(tag)?.ID && !decision.recipe.build.pull,
       );
-      this.#usesGuess = keepsImages && !this.#parts.pulls && result?.Unchanged === false;
+      this.#usesGuess = keepsImages && !pulls && result?.Unchanged === false;
       return this.#usesGuess;
     };
     if (all.every(({ ids }) => ids) && !(await setup.bases.confirm(work)))

@@ -117,8 +117,6 @@ export function translateService(scope: ServiceScope): ReleaseService {
   addLoginRoutes(scope, own);
   const isAlone = isShared || occupiesNode(scope, ports);
   const order = hasData || isAlone ? 'stop-first' : 'start-first';
-  const hasOrder = (deploy.update_config?.order ?? deploy.rollback_config?.order) !== undefined;
-  const DecideOrder = hasData && !isAlone && !hasOrder;
   const Spec = {
     Name: objectName(`${model.name}_${name}`),
     Labels: Object.fromEntries([
@@ -138,7 +136,7 @@ export function translateService(scope: ServiceScope): ReleaseService {
     LinkAliases,
     DependsOn: translateDependencies(scope),
     Pull: service.pull_policy === 'always',
-    Volumes: mounts.length === 0 ? undefined : { ...volumeFacts(scope, own), DecideOrder },
+    Volumes: mounts.length === 0 ? undefined : volumeFacts(scope, own, hasData && !isAlone),
   };
 }
 
@@ -155,12 +153,15 @@ function occupiesNode({ service, labels }: ServiceScope, ports: readonly JsonRec
 function volumeFacts(
   { facts, name, service }: ServiceScope,
   own: ReadonlyMap<string, string>,
-): NonNullable<ReleaseService['Volumes']> {
+  stopsOnlyForData: boolean,
+): ReleaseService['Volumes'] {
+  const { update_config: update, rollback_config: rollback } = service.deploy ?? {};
   const mounts = (service.volumes ?? [])
     .filter(({ type }) => type === 'bind')
     .flatMap((mount) => facts.projectMount(name, mount) ?? []);
   return {
     Declared: own.has(VolumeLabel.policy),
+    DecideOrder: stopsOnlyForData && (update?.order ?? rollback?.order) === undefined,
     DataCopies: mounts.flatMap(({ dataCopy }) => dataCopy ?? []),
     Databases: mounts.flatMap(({ database }) => database ?? []),
   };

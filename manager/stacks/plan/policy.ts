@@ -41,7 +41,7 @@ export function withSharedCopies(
 }
 
 /** True if nothing but volumes without a database keeps a new task from starting beside the old one. */
-export function mayOverlap(view: StoreView, { spec, volumeFacts }: ProjectService): boolean {
+function mayOverlap(view: StoreView, { spec, volumeFacts }: ProjectService): boolean {
   if (volumeFacts?.decideOrder !== true || spec.mode?.mode?.kind !== 'replicated') return false;
   const stored = serviceNamed(view, spec.name)?.current.spec ?? spec;
   const hasDatabase =
@@ -49,6 +49,11 @@ export function mayOverlap(view: StoreView, { spec, volumeFacts }: ProjectServic
     databaseOfImage(imageOf(spec)) !== undefined ||
     [spec, stored].some((one) => commonMounts(one).some((mount) => databaseIn(view, one, mount)));
   return !hasDatabase && !hasImageVolumes(view, stored);
+}
+
+/** True if declaring the service's volumes `shared` would let it start first. */
+export function mayShare(view: StoreView, wanted: ProjectService): boolean {
+  return !declaresPolicy(view, wanted) && mayOverlap(view, wanted);
 }
 
 /** Lets a service start first if its project declares its volumes `shared`. */

@@ -29,7 +29,7 @@ import { admitService, type AdmissionParts } from '../../controlapi/services/adm
 import { scheduledJobWarning } from '../../../common/pure/labels/label-warnings.ts';
 import { modeName, removeServiceChange, serviceNamed } from '../../controlapi/services/service.ts';
 import type { PlanDraft } from './draft.ts';
-import { declaresPolicy, mayOverlap, withSharedCopies, withSharedOrder } from './policy.ts';
+import { declaresPolicy, mayShare, withSharedCopies, withSharedOrder } from './policy.ts';
 import { isOfStopped } from '../rules/stopped.ts';
 import { unbuiltId } from './images.ts';
 import { isSameButIdleLinks } from './links.ts';
@@ -169,12 +169,7 @@ function planUpdate(
     replacesTasks(current.spec, plain.spec) ||
     (differs && before.job !== undefined);
   const causes = rolls ? [] : restartCauses(context, wanted, before);
-  // Only a data rollback recreates without running jobs, and it stops everything.
-  const stopsAll = wanted.recreate === true && !context.runsJobs;
-  const requestsWait =
-    hasFeature(draft.view, 'plannedRestarts') &&
-    !stopsAll &&
-    [current.spec, plain.spec].every((one) => one.route !== undefined && !isStopped(one));
+  const requestsWait = holdsRequests(context, wanted, [current.spec, plain.spec]);
   const base = { ...wanted, id, before, requestsWait };
   if (!differs && causes.length === 0)
     return {
@@ -189,7 +184,7 @@ function planUpdate(
   const change = causes.length > 0 && before.job === undefined ? admit(1) : plain;
   const restarts = rolls || causes.length > 0;
   const usual = restarts ? downtimeOf(draft.view, before, change.spec) : 'none';
-  const downtime = stopsAll ? 'brief' : usual;
+  const downtime = isDataRollback(context, wanted) ? 'brief' : usual;
   const isReadinessUnknown =
     restarts && downtime === 'none' && !awaitsReadiness(draft.view, before, change.spec);
   const hold = restarts ? nodeHold(draft.view, before) : undefined;
@@ -216,10 +211,25 @@ function planUpdate(
     changes: changes.length > 0 ? changes : [derivedChange(current.spec, plain.spec)],
     restarts,
     downtime,
-    mayShareVolumes:
-      usual === 'brief' && !admission.declaresPolicy && mayOverlap(draft.view, wanted),
+    mayShareVolumes: usual === 'brief' && mayShare(draft.view, wanted),
     isReadinessUnknown,
   };
+}
+
+/** Only a data rollback recreates without running jobs. It stops the whole stack. */
+function isDataRollback({ runsJobs }: ServiceContext, { recreate }: WantedService): boolean {
+  return recreate === true && !runsJobs;
+}
+
+/** True if the proxies would hold the service's requests while it restarts. */
+function holdsRequests(
+  context: ServiceContext,
+  wanted: WantedService,
+  specs: readonly ServiceSpec[],
+): boolean {
+  const { view } = context.draft;
+  if (!hasFeature(view, 'plannedRestarts') || isDataRollback(context, wanted)) return false;
+  return specs.every((spec) => spec.route !== undefined && !isStopped(spec));
 }
 
 function accept(

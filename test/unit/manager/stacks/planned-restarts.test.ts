@@ -118,11 +118,12 @@ describe('the plan', () => {
   ])('of a service with %s', async ([, keys, expected]) => {
     const rig = new ReleasesRig();
     await rig.deploy(site(keys), more);
-    const { Plan } = await rig.deploy(site({ ...keys, ...changed }), more);
+    const next = { web: { ...site(keys).web, ...changed } };
+    const { Plan } = await rig.deploy(next, more);
     const [{ Downtime, RequestsWait, MayShareVolumes }] = Plan.Services;
     expect([Downtime, RequestsWait, MayShareVolumes]).toEqual(expected);
     const order = Downtime === 'none' ? UpdateOrder.startFirst : UpdateOrder.stopFirst;
     expect(rig.named('web').current.spec.rollback.order).toBe(order);
-    expect((await rig.plan(site({ ...keys, ...changed }), more)).Unchanged).toBe(true);
+    expect((await rig.plan(next, more)).Unchanged).toBe(true);
   });
 });
