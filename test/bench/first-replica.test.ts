@@ -7,10 +7,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { callSocket, getJson, member } from '../../../deploy/quickstart/socket-http.ts';
-import { ShoalNode } from '../../e2e/lib/shoal-node.ts';
-import { startDockerd, type Dockerd } from '../../integration/lib/dockerd.ts';
-import { loadTestImage, testImage } from '../../integration/lib/test-image.ts';
+import { callSocket, getJson, member } from '../../deploy/quickstart/socket-http.ts';
+import { ShoalNode } from '../e2e/lib/shoal-node.ts';
+import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
+import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const count = isFull ? 280 : 24;
