@@ -156,10 +156,9 @@ test('a changed variable does not wait for the lookup of the base, but an unchan
   const stack = 'POST /shoal/stacks/shop';
   write('compose.yaml', 'name: shop\nservices: { web: { build: app } }');
   daemon.answer('GET /shoal/images', {
-    json: [{ Tag: 'shop-web:latest', ID: 'held', Current: true }],
+    json: [{ Tag: 'shop-web:latest', ID: 'held', Current: true, Nodes: [{ Down: false }] }],
   });
   daemon.answer(`${stack}/builds/find`, { json: { ID: 'held' } });
-  daemon.answer(`${stack}/builds/record`, { json: {} });
   const deployOn = async (digest: string, Unchanged: boolean) => {
     const steps: string[] = [];
     const released = Promise.withResolvers<void>();
@@ -179,7 +178,10 @@ test('a changed variable does not wait for the lookup of the base, but an unchan
     return { steps, err: (await runShoal(daemon.host, args, '', variables())).err };
   };
   await deployOn('one', true);
-  expect((await deployOn('one', true)).steps).toEqual(['lookup', 'release']);
+  expect(await deployOn('one', true)).toEqual({
+    steps: ['lookup', 'release'],
+    err: expect.not.stringContaining('next deploy'),
+  });
   expect(await deployOn('two', false)).toEqual({
     steps: ['release', 'lookup'],
     err: expect.stringContaining('which the next deploy builds on'),
