@@ -13,12 +13,13 @@ type Version = readonly [name: string, spec: ServiceSpec];
 /** @throws ShoalError `notFound` if the service has no such version */
 export function compareSpecs(
   view: StoreView,
-  { current, previous, earlier = previous }: ServiceRow,
+  { current, previous, earlier }: ServiceRow,
   range: SpecRange,
 ): SpecComparison {
   const released = releasedSpecs(view, current.spec);
   const specs = new Map(released);
-  if (earlier && earlier.version !== current.version) specs.set('previous', earlier.spec);
+  const former = earlier && earlier.version !== current.version ? earlier : previous;
+  if (former !== undefined) specs.set('previous', former.spec);
   specs.set('current', current.spec);
   const versions = [...specs.keys()];
   const specOf = (version: string): ServiceSpec => {
