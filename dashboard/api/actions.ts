@@ -15,15 +15,18 @@ export async function restartService(client: Client, id: string): Promise<void> 
   await client.post(`/services/${id}/update?version=${Version.Index}`, { ...Spec, TaskTemplate });
 }
 
-/**
- * Fails if the image has changed since `shown` was read. Other changes since then are kept.
- * @returns the manager's warnings
- */
+/** The manager's warnings about an image, with that image as the service stores it. */
+export interface ImageWarnings {
+  readonly image: string | undefined;
+  readonly warnings: readonly string[];
+}
+
+/** Fails if the image has changed since `shown` was read. Other changes since then are kept. */
 export async function changeImage(
   client: Client,
   shown: Service,
   Image: string,
-): Promise<readonly string[]> {
+): Promise<ImageWarnings> {
   const { Spec, Version } = await client.getExact<Service>(`/services/${shown.ID}`);
   const { ContainerSpec } = Spec.TaskTemplate;
   if (ContainerSpec?.Image !== shown.Spec.TaskTemplate.ContainerSpec?.Image)
@@ -37,9 +40,9 @@ export async function changeImage(
     Spec.Labels?.[label] === undefined ? Spec.Labels : { ...Spec.Labels, [label]: Image };
   const path = `/services/${shown.ID}/update?version=${Version.Index}&resolveImage=1`;
   const response = await client.post(path, { ...Spec, Labels, TaskTemplate });
-  return (
-    ((await response.json()) as { readonly Warnings: readonly string[] | null }).Warnings ?? []
-  );
+  const { Warnings } = (await response.json()) as { readonly Warnings: readonly string[] | null };
+  const stored = await client.get<Service>(`/services/${shown.ID}`);
+  return { image: stored.Spec.TaskTemplate.ContainerSpec?.Image, warnings: Warnings ?? [] };
 }
 
 /** Fails if the service has changed since `service` was read, because the previous spec is then another. */

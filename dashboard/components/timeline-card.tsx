@@ -3,9 +3,10 @@ import type { ComponentChildren, VNode } from 'preact';
 import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { TimelineEntry } from '../../proto/http/timeline.ts';
 import { useRoute } from '../api/use-live.ts';
+import { clockTime } from '../model/format.ts';
+import { entryTone } from '../model/health.ts';
 import { Card, Empty } from './card.tsx';
 import { matches } from './search-box.tsx';
-import { TimeAgo } from './time-ago.tsx';
 
 interface TimelineProps {
   readonly title: string;
@@ -45,18 +46,20 @@ export function TimelineCard({
   );
 }
 
-function Entry({ entry: { Actor, Message, Time } }: { readonly entry: TimelineEntry }): VNode {
+function Entry({ entry }: { readonly entry: TimelineEntry }): VNode {
+  const { Actor, Message, Time } = entry;
+  const tone = entryTone(entry);
   const isUser = Actor.startsWith('user:');
   return (
-    <li class={isUser ? 'by-user' : ''}>
-      <span>{capitalize(Message)}</span>
+    <li class={tone ?? (isUser ? 'accent' : '')}>
+      <span class={tone && 'toned'}>{capitalize(Message)}</span>
       <span class="detail">
         {isUser ? (
           <strong>{Actor.slice('user:'.length)}</strong>
         ) : (
           Actor.replace(/^controller:(.*)/, '$1 controller').replace(':', ' ')
         )}{' '}
-        · <TimeAgo time={Time} />
+        · <time dateTime={Time}>{clockTime(Time)}</time>
       </span>
     </li>
   );

@@ -47,3 +47,10 @@ export function shortImage(image = ''): string {
 export function sum<Item>(items: readonly Item[], valueOf: (item: Item) => number): number {
   return items.reduce((total, item) => total + valueOf(item), 0);
 }
+
+const clock = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
+
+/** The date and the time in the browser's zone, such as `10 Jan 2027, 02:14:15`. */
+export function clockTime(time: string): string {
+  return clock.format(Date.parse(time) || 0);
+}

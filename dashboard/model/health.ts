@@ -1,6 +1,7 @@
 import { capitalize } from '../../common/pure/text/phrases.ts';
 import type { NodeSummary, ServiceSummary } from '../../proto/http/cluster-summary.ts';
-import type { Problem } from '../../proto/http/problems.ts';
+import { type Problem, problemKinds } from '../../proto/http/problems.ts';
+import type { TimelineEntry } from '../../proto/http/timeline.ts';
 import type { ShownService } from './cluster.ts';
 
 export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'idle';
@@ -102,6 +103,13 @@ function activityOf(service: ServiceSummary): Health {
   return Desired === 0 ? { tone: 'idle', label: 'Stopped' } : { tone: 'good', label: 'Healthy' };
 }
 
+/** A stopped service is neither healthy nor missing. */
+export function countHealthy(services: readonly ShownService[]): [healthy: number, total: number] {
+  const wanted = services.filter((one) => isJob(one) || one.Desired > 0 || one.IsAsleep);
+  const up = wanted.filter((one) => isJob(one) || isDone(one) || one.Running >= one.Desired);
+  return [up.filter(({ problem }) => problem === undefined).length, wanted.length];
+}
+
 export function nodeHealth({ State, Manager, Availability }: NodeSummary): Health {
   if (State !== 'ready')
     return { tone: State === 'down' ? 'bad' : 'warn', label: capitalize(State) };
@@ -112,4 +120,13 @@ export function nodeHealth({ State, Manager, Availability }: NodeSummary): Healt
 
 export function taskHealth(state: string): Health {
   return { tone: taskTones[state] ?? 'busy', label: capitalize(state) };
+}
+
+const failureCode = /-(?:failed|rejected|out-of-memory|vanished)$|^rollout-(?:pause|revert)$/;
+
+/** Undefined for an entry that reports no failure. */
+export function entryTone({ Code, Problem: problem }: TimelineEntry): Tone | undefined {
+  if (Code === 'problem-began' && problem)
+    return problemKinds[problem.Kind] === 'critical' ? 'bad' : 'warn';
+  return failureCode.test(Code) ? 'bad' : undefined;
 }

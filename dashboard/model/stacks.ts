@@ -68,18 +68,15 @@ export function stackHealth(stack: StackSummary, cluster: Cluster): Health {
     problem && !verdictKind.test(problem.Kind) ? problemHealth(problem) : [],
   );
   if (troubles.some(({ tone }) => tone !== 'idle')) return { tone: 'warn', label: 'Degraded' };
-  return troubles[0] ?? activityOf(services);
+  return troubles[0] ?? activityOf(stack, services);
 }
 
-function activityOf(services: readonly ShownService[]): Health {
-  const stopped = services.filter(({ IsStopped }) => IsStopped);
-  if (stopped.some(({ Running }) => Running > 0)) return { tone: 'busy', label: 'Stopping' };
-  if (stopped.length > 0)
-    return stopped.length === services.length
-      ? { tone: 'idle', label: 'Stopped' }
-      : { tone: 'warn', label: `${stopped.length} stopped` };
+function activityOf({ Offline }: StackSummary, services: readonly ShownService[]): Health {
+  if (services.some(({ IsStopped, Running }) => IsStopped && Running > 0))
+    return { tone: 'busy', label: 'Stopping' };
   if (services.some(({ Running, Desired }) => Running === 0 && Desired > 0))
     return { tone: 'busy', label: 'Starting' };
+  if (Offline) return { tone: Offline === 'stopped' ? 'idle' : 'warn', label: capitalize(Offline) };
   const isUp = services.some(({ Running, IsAsleep }) => Running > 0 || IsAsleep);
   return isUp ? { tone: 'good', label: 'Healthy' } : { tone: 'idle', label: 'Idle' };
 }

@@ -5,6 +5,7 @@ import { amountsOf, resources } from '../model/host-use.ts';
 import type { VNode } from 'preact';
 
 import type { NodeSummary } from '../../proto/http/cluster-summary.ts';
+import { drainOutage } from '../../proto/http/moves.ts';
 import { setAvailability } from '../api/actions.ts';
 import { filters } from '../api/client.ts';
 import { useSession } from '../api/session.ts';
@@ -97,13 +98,21 @@ function Availability({ node }: { readonly node: NodeSummary }): VNode | null {
       subject={node.Hostname}
       run={() => setAvailability(client, node.ID, isActive ? 'drain' : 'active')}
     >
-      <p>
-        {isActive
-          ? `The node runs ${count(runningOn(node), 'task')}. Replicas move to other nodes, and tasks of global services stop.`
-          : 'The node will receive new tasks again.'}
-      </p>
+      {isActive ? <DrainedTasks node={node} /> : <p>The node will receive new tasks again.</p>}
       {isActive && <DrainedVolumes nodeId={node.ID} />}
     </Action>
+  );
+}
+
+function DrainedTasks({ node }: { readonly node: NodeSummary }): VNode {
+  const { data, error } = useRoute('GET /shoal/nodes/:id/drain', { id: node.ID }, node.ID);
+  if (data === undefined) return <p class="muted">{capitalize(error ?? 'loading…')}</p>;
+  const outage = drainOutage(node.Hostname, data);
+  return (
+    <p class={outage && 'notice bad'}>
+      The node runs {count(runningOn(node), 'task')}.{' '}
+      {outage ?? 'Replicas move to other nodes, and tasks of global services stop.'}
+    </p>
   );
 }
 

@@ -2,6 +2,7 @@ import { capitalize } from '../../common/pure/text/phrases.ts';
 import { useSession } from '../api/session.ts';
 import { useHosts } from '../api/use-hosts.ts';
 import { useRoute } from '../api/use-live.ts';
+import { useStacks } from '../api/use-stacks.ts';
 import { UnmeasuredHosts } from '../components/missing-nodes.tsx';
 import { amountsOf, type Hosts, resources } from '../model/host-use.ts';
 import type { VNode } from 'preact';
@@ -20,6 +21,7 @@ import { useFirst } from '../components/use-first.tsx';
 import { type Cluster, imageOf } from '../model/cluster.ts';
 import { count, number, sum } from '../model/format.ts';
 import {
+  countHealthy,
   isDone,
   isJob,
   kindWords,
@@ -28,7 +30,7 @@ import {
   serviceHealth,
 } from '../model/health.ts';
 import { problemHref } from '../model/problems.ts';
-import { hrefOf } from '../model/route.ts';
+import { hrefOf, stackHref } from '../model/route.ts';
 import { countCauses, effectLines, groupProblems } from '../../proto/http/problem-groups.ts';
 
 /** A backup ends a risk without an event. */
@@ -50,6 +52,7 @@ export function OverviewPage({ cluster }: Props): VNode {
   ];
   return (
     <Page title="Overview" subtitle={subtitle.join(' · ')}>
+      <OfflineStacks />
       {limit === undefined ? (
         <ProblemsAndRisks cluster={cluster} />
       ) : (
@@ -103,7 +106,7 @@ function Problems({
       <p class={openRisks ? 'notice warn' : 'notice good'}>
         {!openRisks && <Icon name="check" />}
         <span>
-          <strong>No problems.</strong> {openRisks === 0 && 'Nothing needs attention.'}
+          <strong>No problems.</strong>{' '}
           {openRisks ? `But the cluster has ${count(openRisks, 'open risk')}.` : ''}
         </span>
       </p>
@@ -140,16 +143,27 @@ function Problems({
   );
 }
 
+function OfflineStacks(): VNode | null {
+  const stacks = useStacks().data?.filter(({ Offline }) => Offline) ?? [];
+  if (stacks.length === 0) return null;
+  return (
+    <ul class="notice warn offline" aria-label="Offline stacks">
+      {stacks.map(({ Name, Offline }) => (
+        <li key={Name}>
+          <a href={stackHref(Name)}>{Name}</a> is{' '}
+          {Offline === 'maintenance' ? 'in maintenance' : Offline}.
+        </li>
+      ))}
+    </ul>
+  );
+}
+
 function Totals({ cluster: { nodes, services }, hosts }: Props & { readonly hosts: Hosts }): VNode {
   const ready = nodes.filter(({ State }) => State === 'ready');
   const lasting = services.filter((service) => !isJob(service) && !isDone(service));
   const counts = [
     ['Nodes ready', ready.length, nodes.length],
-    [
-      'Services healthy',
-      services.filter(({ problem }) => problem === undefined).length,
-      services.length,
-    ],
+    ['Services healthy', ...countHealthy(services)],
     [
       'Replicas running',
       sum(lasting, (each) => Math.min(each.Running, each.Desired)),

@@ -47,6 +47,13 @@ export function hasOtherNode(view: StoreView, task: TaskRow): boolean {
   const own = view.node(task.nodeId);
   const isSticky = hasBehaviour(spec, ComposeLabel.sticky) && task.runningSinceMs > 0;
   if (isSticky && own !== undefined && matches(own)) return false;
+  return fitsElsewhere(view, task);
+}
+
+/** True if another node is up and active, and meets the constraints of the task's service. */
+export function fitsElsewhere(view: StoreView, task: TaskRow): boolean {
+  const { spec } = view.service(task.serviceId)?.current ?? task.revision;
+  const matches = nodeMatcher(spec.task?.placement?.constraints ?? []);
   return view
     .nodes()
     .some(

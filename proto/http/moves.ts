@@ -1,3 +1,5 @@
+import { shortList } from '../../common/pure/text/phrases.ts';
+
 /** One task of a rebalance. Nodes are named by host name. */
 export interface RebalanceMove {
   readonly Service: string;
@@ -36,6 +38,8 @@ export interface DrainedTask {
   readonly Obstacle?: string | undefined;
   /** Present if the container holds a database, and therefore stays on the node. Says so, with the command that ends that. */
   readonly Stays?: string | undefined;
+  /** True if no other active node meets the service's constraints. */
+  readonly LacksNode?: boolean | undefined;
   /** The release or job for which a drain keeps the task, or would keep it. */
   readonly Awaits?: string | undefined;
   /** The newest task that was created in the same slot after this one. */
@@ -45,4 +49,16 @@ export interface DrainedTask {
     readonly State: string;
     readonly Error: string;
   };
+}
+
+/** Says what a drain stops without a replacement. Undefined if other nodes can take every task. */
+export function drainOutage(node: string, tasks: readonly DrainedTask[]): string | undefined {
+  const active = tasks.filter(({ State }) => State === 'active');
+  const lost = active.filter(({ LacksNode, Stays }) => LacksNode && !Stays);
+  if (lost.length === 0) return undefined;
+  const what =
+    lost.length === active.length
+      ? `everything on ${node}`
+      : shortList(lost.map(({ Name }) => Name));
+  return `The drain stops ${what}, because no other node can take over.`;
 }

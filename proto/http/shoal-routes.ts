@@ -182,10 +182,10 @@ export const shoalRoutes = {
   'GET /shoal/stacks/:name': reader as Route<stacks.Stack>,
   /** The logs of a stack's services, or of the comma-separated `services`, merged by time. `grep` keeps the lines that contain a text, in any case, and `until` those up to a time. Otherwise like `/services/{id}/logs`, but always with frame headers. With `kept`, `until` or `grep`, it also reads the kept logs of removed tasks, whose lines have the detail `shoal.task`. With `gaps`, frames of stream 4 say which lines are gone. */
   'GET /shoal/stacks/:name/logs': { role: 'read-only' } as Route<Uint8Array, { query: LogsQuery }>,
-  /** The newest 1,000 of those lines as JSON, with the count of all and the nodes that did not respond. A search ends after 30 s. */
+  /** The newest 1,000 of those lines as JSON, with the count of all and the nodes that did not respond. `release` keeps the lines of that release's tasks. A search ends after 30 s. */
   'GET /shoal/stacks/:name/logs/search': { role: 'read-only' } as Route<
     LogSearch,
-    { query: SearchQuery }
+    { query: SearchQuery & { release?: string } }
   >,
   /** The difference between two specs of a service. `from` and `to` are a kept release's number, `previous` or `current`; the default is the latest change. */
   'GET /shoal/services/:id/changes': reader as Route<

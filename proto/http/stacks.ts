@@ -339,6 +339,8 @@ export interface StackSummary {
   /** The latest release. */
   readonly Release?: ReleaseSummary | undefined;
   readonly Preview?: StackPreview | undefined;
+  /** Present while a user has stopped services of the stack, or its routes are in maintenance. */
+  readonly Offline?: 'stopped' | 'partly stopped' | 'maintenance' | undefined;
 }
 
 export interface Stack extends StackSummary {

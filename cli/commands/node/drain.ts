@@ -1,6 +1,6 @@
 import { keepVolumesLabel } from '../../../common/pure/labels/labels.ts';
 import type { NodeSpec } from '../../../proto/http/docker-objects.ts';
-import type { DrainedTask } from '../../../proto/http/moves.ts';
+import { type DrainedTask, drainOutage } from '../../../proto/http/moves.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import {
   drainedVolumeLine,
@@ -44,6 +44,8 @@ export async function runNodeDrain(
   const drain = await Drain.before(context, { nodeId, volumes }, signal);
   await changeNode(context, { node: nodeId, edit: (spec) => drainedSpec(spec, keep) }, signal);
   if (flags.wait === true) context.err(renderDrainPlan(node, drain.tasks));
+  const outage = drainOutage(node, drain.tasks);
+  if (outage !== undefined) context.err(`${printable(outage)}\n`);
   context.err(renderDrainedVolumes(node, volumes.volumes));
   for (const task of drain.tasks.filter(({ Stays }) => Stays))
     context.err(`${printable(drainProgress(task))}\n`);

@@ -20,7 +20,7 @@ export async function askHealthyStacks(
     callRoute(context, 'GET /shoal/stacks', {}, signal),
   ]);
   const states = new Map(conditions.map(({ ID, State }) => [ID, State]));
-  const releases = new Map(stacks.map(({ Name, Release }) => [Name, Release?.State]));
+  const releases = new Map(stacks.map((one) => [one.Name, one.Offline ?? one.Release?.State]));
   const subjects = new Set(problems.flatMap(({ Subject }) => [Subject.ID, Subject.Name]));
   const words = new Set(problems.flatMap(({ Cause }) => Cause.split(/[^\w-]+/)));
   const isHealthy = (service: Sparse<Service>): boolean => {

@@ -3,7 +3,13 @@ import type { Service } from '../../../proto/http/docker-objects.ts';
 import { isJob } from '../../model/health.ts';
 import type { VNode } from 'preact';
 
-import { changeImage, restartService, rollBackService, scaleService } from '../../api/actions.ts';
+import {
+  changeImage,
+  type ImageWarnings,
+  restartService,
+  rollBackService,
+  scaleService,
+} from '../../api/actions.ts';
 import { useSession } from '../../api/session.ts';
 import { Action } from '../../components/action.tsx';
 import { Facts } from '../../components/facts.tsx';
@@ -12,7 +18,7 @@ import { shortImage } from '../../model/format.ts';
 interface ActionsProps {
   readonly summary: ServiceSummary;
   readonly service: Service;
-  readonly onWarnings: (warnings: readonly string[]) => void;
+  readonly onWarnings: (warnings: ImageWarnings) => void;
 }
 
 export function ServiceActions(props: ActionsProps): VNode {

@@ -4,6 +4,7 @@ import { ChangesCard } from './changes.tsx';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
+import type { ImageWarnings } from '../../api/actions.ts';
 import { filters } from '../../api/client.ts';
 import { useSession } from '../../api/session.ts';
 import { useLive } from '../../api/use-live.ts';
@@ -39,14 +40,16 @@ export function ServicePage({
   const health = serviceHealth(service);
   const rollout = rolloutHealth(service);
   const stack = details?.Spec.Labels?.[stackNamespaceLabel];
-  const [warnings, setWarnings] = useState<readonly string[]>([]);
+  const [warned, setWarned] = useState<ImageWarnings>();
+  const image = details?.Spec.TaskTemplate.ContainerSpec?.Image;
+  const warnings = warned && warned.image === image ? warned.warnings : [];
   return (
     <Page
       title={service.Name}
       health={health}
       subtitle={`${runningText(service)} · ${imageOf(service)}`}
       actions={
-        details && <ServiceActions summary={service} service={details} onWarnings={setWarnings} />
+        details && <ServiceActions summary={service} service={details} onWarnings={setWarned} />
       }
     >
       {warnings.map((warning) => (

@@ -4,7 +4,7 @@ import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { FoundLine, LogSearch } from '../../../proto/http/log-search.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { count, number } from '../../model/format.ts';
+import { clockTime, count, number } from '../../model/format.ts';
 import { printableLine } from '../../model/log-parser.ts';
 
 interface ResultsProps {
@@ -14,17 +14,12 @@ interface ResultsProps {
   readonly text: string;
 }
 
-const clock = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
-
 /** The matches of a search, scrolled to the newest, and all that makes them incomplete. */
 export function LogResults({ cluster, search, text }: ResultsProps): VNode {
   const { Lines, Matches } = search;
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => box.current?.scrollTo(0, box.current.scrollHeight), [search]);
-  const times = useMemo(
-    () => Lines.map(({ Time }) => clock.format(Date.parse(Time) || 0)),
-    [Lines],
-  );
+  const times = useMemo(() => Lines.map(({ Time }) => clockTime(Time)), [Lines]);
   const hostOf = (id: string): string => cluster.nodeById.get(id)?.Hostname ?? id;
   const nameOf = ({ Service, Slot, NodeID }: FoundLine): string =>
     `${Service}.${Slot ?? hostOf(NodeID)}`;

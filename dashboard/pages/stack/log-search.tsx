@@ -6,9 +6,11 @@ import type { LogSearch } from '../../../proto/http/log-search.ts';
 import type { StackSummary } from '../../../proto/http/stacks.ts';
 import { messageOf } from '../../api/client.ts';
 import { useSession } from '../../api/session.ts';
-import type { Live } from '../../api/use-live.ts';
+import { type Live, useRoute } from '../../api/use-live.ts';
+import { releasePollMs } from '../../api/use-stacks.ts';
 import { Card, Empty } from '../../components/card.tsx';
 import type { Cluster } from '../../model/cluster.ts';
+import { releaseHealth } from '../../model/stacks.ts';
 import { LogResults } from './log-results.tsx';
 
 interface SearchProps {
@@ -48,7 +50,7 @@ export function LogSearchCard({ cluster, stack, only }: SearchProps): VNode {
           Text
           <input name="grep" type="search" maxLength={1000} placeholder="Empty for all lines" />
         </label>
-        <TimeRange />
+        <TimeRange name={stack.Name} />
         {only !== undefined && <input type="hidden" name="service" value={only} />}
         <button type="submit" class="primary">
           Search
@@ -66,12 +68,13 @@ export function LogSearchCard({ cluster, stack, only }: SearchProps): VNode {
   );
 }
 
-function TimeRange(): VNode {
+function TimeRange({ name }: { readonly name: string }): VNode {
+  const { data } = useRoute('GET /shoal/stacks/:name', { name }, name, releasePollMs(false));
   const [range, setRange] = useState('3600');
   return (
     <>
       <label class="field">
-        Time range
+        Time range or release
         <select
           name="range"
           value={range}
@@ -80,6 +83,11 @@ function TimeRange(): VNode {
           {ranges.map(([value, label]) => (
             <option key={value} value={value}>
               {label}
+            </option>
+          ))}
+          {data?.Releases.map((release) => (
+            <option key={release.Number} value={`release ${release.Number}`}>
+              Release {release.Number} ({releaseHealth(release).label.toLowerCase()})
             </option>
           ))}
         </select>
@@ -120,6 +128,8 @@ function queryOf(form: FormData): URLSearchParams {
   const text = (name: string): string => (form.get(name) as string | null) ?? '';
   const services = (form.getAll('service') as string[]).join(',');
   const query = new URLSearchParams({ grep: text('grep').trim(), services });
+  const [, release] = text('range').split('release ');
+  if (release !== undefined) query.set('release', release);
   const seconds = Number(text('range'));
   if (seconds > 0) query.set('since', String(Math.floor(Date.now() / 1000) - seconds));
   if (text('From') !== '') query.set('since', String(Date.parse(text('From')) / 1000));

@@ -1,10 +1,10 @@
-import type { VNode } from 'preact';
+import { Fragment, type VNode } from 'preact';
 
 import { capitalize } from '../../../common/pure/text/phrases.ts';
 import type { RewindRange } from '../../../proto/http/volume-backups.ts';
 import { useLoaded } from '../../api/use-loaded.ts';
-import { Badge } from '../../components/badge.tsx';
 import { Empty } from '../../components/card.tsx';
+import { clockTime } from '../../model/format.ts';
 
 interface Props {
   readonly name: string;
@@ -23,25 +23,29 @@ export function LogRanges({ name, version, current }: Props): VNode {
   if (error !== undefined) return <Empty>{capitalize(error)}</Empty>;
   if (!data?.length)
     return <Empty>{data ? 'The log has no moment to restore.' : 'Reading the log…'}</Empty>;
-  const endOf = ({ To }: RewindRange, isNewest: boolean): number =>
-    Math.max(Date.parse(To), current && isNewest ? Date.parse(current.To) : 0);
+  const endOf = ({ To }: RewindRange, isNewest: boolean): string =>
+    isNewest && current && Date.parse(current.To) > Date.parse(To) ? current.To : To;
   return (
     <table class="list">
       <thead>
         <tr>
           <th>Restorable from</th>
-          <th>To</th>
+          <th>To (your time)</th>
         </tr>
       </thead>
       <tbody>
         {data.toReversed().map((range, index) => (
-          <tr key={range.From}>
-            <td>{new Date(range.From).toLocaleString()}</td>
-            <td>
-              {new Date(endOf(range, index === 0)).toLocaleString()}{' '}
-              {index > 0 && <Badge health={{ tone: 'warn', label: 'A gap follows' }} />}
-            </td>
-          </tr>
+          <Fragment key={range.From}>
+            {index > 0 && (
+              <tr class="warn toned">
+                <td colSpan={2}>No moment in this gap can be restored.</td>
+              </tr>
+            )}
+            <tr>
+              <td>{clockTime(range.From)}</td>
+              <td>{clockTime(endOf(range, index === 0))}</td>
+            </tr>
+          </Fragment>
         ))}
       </tbody>
     </table>

@@ -18,6 +18,7 @@ import { isStoppedForReboot } from '../../specs/tasks/exits.ts';
 import { isDown } from '../../store/node-status.ts';
 import { drainObstacle } from '../../reports/explain/drain-wait.ts';
 import { courseOf } from '../../lifecycle/course.ts';
+import { fitsElsewhere } from '../../lifecycle/in-place.ts';
 import { whyKept } from '../../lifecycle/kept-database.ts';
 import { awaitedByDrain } from '../../operations/turns.ts';
 
@@ -83,6 +84,7 @@ export function drainedTasks(view: StoreView, node: NodeRow): readonly DrainedTa
         State: stateOf(task, node),
         Obstacle: drainObstacle(view, task, view.clusterMs),
         Stays: whyKept(view, task),
+        ...(isLive(task) && !fitsElsewhere(view, task) && { LacksNode: true }),
         Awaits:
           isLive(task) && !task.move && !isDown(node)
             ? awaitedByDrain(view, node.id, view.service(task.serviceId))?.title

@@ -19,7 +19,8 @@ import {
 } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../../specs/tasks/exits.ts';
-import { courseOf } from '../../lifecycle/course.ts';
+import { courseOf, isSuspended } from '../../lifecycle/course.ts';
+import { oneOffBeforeResume } from '../../volumes/rules/databases/one-offs.ts';
 import { unreadinessOf } from '../../specs/tasks/readiness.ts';
 import { lacksEngine } from '../../specs/tasks/serving.ts';
 import { engineDoubt } from '../timeline/engine-outage.ts';
@@ -67,7 +68,7 @@ export function waitOf(
   const forVolume = volumeWait(view, task);
   if (forVolume !== undefined) return forVolume;
   if (!isPlaced(task)) return hold && { Cause: 'dependency', Blocked: false, Message: hold.reason };
-  const inPlace = nodeWait(view, task) ?? readinessWait(task) ?? inPlaceWait(task);
+  const inPlace = nodeWait(view, task) ?? readinessWait(task) ?? inPlaceWait(view, task);
   if (inPlace !== undefined) return inPlace;
   const earlier = slot.filter((other) => other !== task);
   if (task.desiredState === TaskState.ready) {
@@ -111,8 +112,16 @@ function readinessWait(task: TaskRow): Wait | undefined {
   return why && { Cause: 'starting', Blocked: why.isLasting, Message: `is not ready: ${why.text}` };
 }
 
-function inPlaceWait(task: TaskRow): Wait | undefined {
+/** True between the end of a stop and the moment at which the kept container is ready. */
+export function isResuming(view: StoreView, task: TaskRow): boolean {
+  if (task.errorCode !== 'reboot' || task.restart?.isBlocked !== false) return false;
+  return !isSuspended(view, task) && oneOffBeforeResume(view, task) === undefined;
+}
+
+function inPlaceWait(view: StoreView, task: TaskRow): Wait | undefined {
   if (!isRestarting(task)) return undefined;
+  if (isResuming(view, task))
+    return { Cause: 'starting', Blocked: false, Message: withHealthNote('starts again', task) };
   if (isStoppedForReboot(task))
     return { Cause: 'restart', Blocked: true, Message: `is ${task.error}` };
   if (awaitsRestart(task) && task.restart?.isBlocked === true)

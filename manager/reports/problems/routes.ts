@@ -17,6 +17,8 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { failuresOf, type FailingRoute, type FailureStreak } from '../../traffic/failing-routes.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { isJustWritten } from './stuck-tasks.ts';
+import { serviceCondition } from '../../stacks/release/rules/current-condition.ts';
 import { LoginLabel, ProbeLabel } from '../../../common/pure/labels/labels.ts';
 import { routeLabel } from '../../../common/pure/routes/route-names.ts';
 import { routeTitle } from '../../../common/pure/routes/service-routes.ts';
@@ -39,6 +41,7 @@ export function routeFindings({ view, nowMs, failingRoutes = [] }: ProblemSource
     const service = view.service(route.serviceId);
     if (service === undefined) return [];
     if (isStopped(service.current.spec) && !isBeingRestarted(view, service)) return [];
+    if (awaitsStart(view, service, route, nowMs)) return [];
     const sinceMs = nowMs - route.forMs;
     const plain = withRelease(view, service, sinceMs, textOf(service.current.spec.name, route));
     const text = withStopped(view, service, withNewcomer(view, service, plain));
@@ -51,6 +54,13 @@ export function routeFindings({ view, nowMs, failingRoutes = [] }: ProblemSource
   });
   const probed = view.rows(Table.stacks).flatMap((stack) => failedProbes(view, stack));
   return [...ofVisitors, ...probed.map(probeFinding), ...loginFindings(view)];
+}
+
+/** Requests that found no task during a stop say nothing about the start that follows it. */
+function awaitsStart(view: StoreView, row: ServiceRow, one: FailingRoute, nowMs: number): boolean {
+  if (!('streak' in one) || one.streak.taskless < failuresOf(one.streak)) return false;
+  if (nowMs - one.forMs > row.current.writtenAtMs || !isJustWritten(row, nowMs)) return false;
+  return serviceCondition(view, row, nowMs).State === 'starting';
 }
 
 /** Says why `site` cannot ask its login service. One whose tasks fail has a problem of its own, and a release may still be creating it. */

@@ -3,14 +3,14 @@ import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeNameOf } from '../../specs/nodes/names.ts';
 import { taskName } from '../../specs/tasks/task-name.ts';
 import { explainService, waitingTasks, type Waiting } from '../explain/explain-service.ts';
-import { endOf, type WaitScope } from '../explain/waits.ts';
+import { endOf, isResuming, type WaitScope } from '../explain/waits.ts';
 import { stopsTasks } from '../../volumes/rules/changes.ts';
 import { homeNode } from '../../volumes/rules/copies.ts';
 import { volumeHoldOf } from '../../volumes/rules/gate.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { hasBackedOff, crashedEarly } from '../../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
-import type { TaskRow } from '../../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, taskError, isTerminal } from '../../store/task-state.ts';
 import { volumeSubject, type Finding } from './finding.ts';
 import {
@@ -83,6 +83,11 @@ export function suggestedChange({ view, service, clusterMs }: WaitScope): string
   return `${change.Description}${commands}`;
 }
 
+/** A service that a user has just started gets as much time as a new one. */
+export function isJustWritten({ current }: ServiceRow, clusterMs: number): boolean {
+  return clusterMs - current.writtenAtMs < downPatienceMs;
+}
+
 export function seeExplain({ service }: WaitScope): string {
   return `see "shoal explain ${service.current.spec.name}"`;
 }
@@ -90,6 +95,8 @@ export function seeExplain({ service }: WaitScope): string {
 function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): StuckTask | undefined {
   const { view, service, clusterMs, blocker } = scope;
   const { task, wait } = waiting;
+  const isStarting = wait?.Cause === 'starting' && !wait.Blocked;
+  if (isStarting && isResuming(view, task) && isJustWritten(service, clusterMs)) return undefined;
   const failures = latestFailures(scope, waiting);
   const waitsSinceMs = isStoppedForReboot(task)
     ? task.appliedAtMs

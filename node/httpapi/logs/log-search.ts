@@ -1,6 +1,6 @@
 // Searches the logs of a stack's services, and keeps the newest matches.
 import type { LogFilter, LogLineMessage, LogMessage } from '../../../proto/ports/cluster-api.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { invalid, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../../common/pure/time/rfc3339.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
@@ -41,6 +41,9 @@ export async function searchLogs(
 ): Promise<LogSearch> {
   const filter = filterParameters(request.query);
   const since = timeParameter(request.query, 'since');
+  const release = request.query.get('release') || undefined;
+  if (release !== undefined && !/^[1-9]\d{0,14}$/.test(release))
+    throw invalid('release must be the number of a release');
   const options = {
     stdout: true,
     stderr: true,
@@ -69,7 +72,12 @@ export async function searchLogs(
   let isComplete = false;
   try {
     await withDeadline(deadline, async (signal) => {
-      const selector = { kind: 'services', refs, later } as const;
+      const selector = {
+        kind: 'services',
+        refs,
+        later,
+        release: Number(release) || undefined,
+      } as const;
       for await (const messages of api.logs({ ...context, signal }, selector, options))
         for (const message of messages) found.add(message);
       isComplete = !signal.aborted;

@@ -99,6 +99,20 @@ test('passes nothing on without the token, or from another host name or origin',
   expect(daemon.requests).toEqual([]);
 });
 
+test('relays a terminal to its end, without a warning of Node.js', async () => {
+  daemon.echoUpgrades();
+  const headers = {
+    connection: 'Upgrade',
+    upgrade: 'websocket',
+    'sec-websocket-protocol': `shoal.terminal.v1, shoal.bearer.${Buffer.from(token).toString('base64url')}`,
+  };
+  const asked = request(link, { path: '/shoal/tasks/t1/terminal', headers, agent: false });
+  const [, socket] = await once(asked.end(), 'upgrade');
+  expect(await text(socket.end('ls'))).toBe('ls');
+  await send('GET', '/secrets', bearer(token));
+  expect(cli.stderr).not.toContain('Warning');
+});
+
 test('names a port in use', async () => {
   expect((await runShoal(daemon.host, ['dashboard', '--port', link.port])).err).toContain(
     'it is in use',

@@ -288,3 +288,14 @@ test('a standby shows its node, its resync and the copy that it has replaced', a
   await card('Copies').getByText(Kept.Path).waitFor();
   await expectFinished();
 });
+
+test.each(['production', 'a'.repeat(40)])('the cluster name %s stays on one line', async (Name) => {
+  await answer('/shoal/cluster', () => ({ json: { Name } }));
+  await page.reload();
+  const name = page.getByTitle(Name);
+  for (const width of [360, 1280]) {
+    await page.setViewportSize({ width, height: 800 });
+    expect((await name.boundingBox()).height).toBeLessThan(30);
+  }
+  await expectFinished();
+});

@@ -84,6 +84,11 @@ test("a stack's logs are searched as plain text, beyond the newest lines, by ser
   await search('flood', 'No line matches');
   await card('Search logs').getByLabel('db').uncheck();
 
+  await card('Search logs').getByLabel('Time range').selectOption('Release 1 (succeeded)');
+  await search('error', 'No line matches');
+  await card('Search logs').getByLabel('Time range').selectOption('Release 2 (succeeded)');
+  await search('error', '2 lines found');
+
   const time = (name) => card('Search logs').getByLabel(name, { exact: true });
   await card('Search logs').getByLabel('Time range').selectOption('Custom times');
   await time('To').fill(middle);
@@ -153,6 +158,7 @@ test('a change of the image keeps other changes made meanwhile, and never overwr
   await submit('web:2');
   await dialog.getByRole('alert').getByText('has just changed to web:1').waitFor();
   await button('Cancel').click();
+  await ui.page.getByText('web:3 could not be accessed').waitFor({ state: 'detached' });
 }, 60_000);
 
 test('a restart changes only the 64-bit counter, and its canary counts as an extra task', async () => {
@@ -252,6 +258,9 @@ test('a stack shows its addresses and volumes, and is stopped, started and resta
   await notice('shop has stopped');
   await badge('Stopped');
   expect(await card('Services').getByText('Stopped').count()).toBe(3);
+  await follow(page, 'Overview');
+  await page.getByLabel('Offline stacks').getByText('shop is stopped.').waitFor();
+  await follow(page, 'Stacks', 'shop');
   await button('Start').click();
   await notice('shop has started');
   expect(starts.splice(0)).toEqual(containers);

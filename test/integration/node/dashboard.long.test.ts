@@ -394,7 +394,9 @@ test("a stack's images are checked, and an update sends back what its plan has s
 
 test('a node is drained and activated', async () => {
   await follow(page, 'Nodes', 'one');
-  await confirm('Drain');
+  await page.getByRole('button', { name: 'Drain' }).click();
+  await page.getByRole('dialog').getByText('The drain stops everything on one').waitFor();
+  await page.getByRole('dialog').getByRole('button', { name: 'Drain' }).click();
   await page.getByText('Drained', { exact: true }).waitFor();
   expect((await daemon.nodes()).get('one').Spec.Availability).toBe('drain');
   await confirm('Activate');

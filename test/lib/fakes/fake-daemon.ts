@@ -96,6 +96,14 @@ export class FakeDaemon implements AsyncDisposable {
     return this;
   }
 
+  /** Accepts every upgrade of a connection, and sends back what it receives. */
+  echoUpgrades(): void {
+    this.#server.on('upgrade', ({ headers }, socket) => {
+      socket.write(`HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: ${headers.upgrade}\r\n\r\n`);
+      socket.pipe(socket);
+    });
+  }
+
   /** The requests that the daemon received for `route`, oldest first. */
   seen(route: string): readonly SeenRequest[] {
     return this.requests.filter((request) => `${request.method} ${request.path}` === route);

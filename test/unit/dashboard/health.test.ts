@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 
-import { runningText, serviceHealth } from '../../../dashboard/model/health.ts';
+import {
+  countHealthy,
+  entryTone,
+  runningText,
+  serviceHealth,
+} from '../../../dashboard/model/health.ts';
 import { causesOf, stackHealth } from '../../../dashboard/model/stacks.ts';
 import { problemKinds } from '../../../proto/http/problems.ts';
 
@@ -53,4 +58,37 @@ test.each([
   }));
   const cluster = { serviceById: new Map(Services.entries()) };
   expect(stackHealth({ Services, Release: { State } }, cluster).label).toBe(label);
+});
+
+const up = { Mode: 'replicated', Running: 1, Desired: 1 };
+const stopped = { ...up, Running: 0, Desired: 0, IsStopped: true };
+const starting = { ...up, Running: 0 };
+
+test.each([
+  ['Maintenance', 'maintenance', [up]],
+  ['Stopped', 'stopped', [stopped]],
+  ['Partly stopped', 'partly stopped', [up, stopped]],
+  ['Starting', 'partly stopped', [starting, stopped]],
+  ['Stopping', 'stopped', [{ ...stopped, Running: 1 }]],
+])('a stack shows as %s while the manager calls it %s', (label, Offline, services) => {
+  const Services = services.map((_, ID) => ({ ID }));
+  const cluster = { serviceById: new Map(services.entries()) };
+  expect(stackHealth({ Services, Offline }, cluster).label).toBe(label);
+});
+
+test('neither a stopped nor a starting service counts as healthy', () => {
+  expect(countHealthy([up, stopped, starting])).toEqual([1, 2]);
+});
+
+test.each([
+  ['task-failed', undefined, 'bad'],
+  ['task-out-of-memory', undefined, 'bad'],
+  ['backup-failed', undefined, 'bad'],
+  ['rollout-revert', undefined, 'bad'],
+  ['problem-began', 'service-down', 'bad'],
+  ['problem-began', 'service-degraded', 'warn'],
+  ['problem-ended', 'service-down', undefined],
+  ['task-started', undefined, undefined],
+])('the timeline gives %s (%s) the tone %s', (Code, Kind, tone) => {
+  expect(entryTone({ Code, Problem: Kind && { Kind } })).toBe(tone);
 });

@@ -57,7 +57,9 @@ export function forwardTerminal(
     client.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`);
     client.write(received);
     client.once('close', () => socket.destroy());
-    pipeline(client, socket.setTimeout(0), client, close);
+    socket.on('error', close).once('close', () => client.end());
+    // `pipeline` adds so many listeners to a stream at both of its ends that Node.js warns.
+    client.pipe(socket.setTimeout(0)).pipe(client);
   });
   upstream.end();
 }

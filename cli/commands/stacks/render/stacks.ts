@@ -135,16 +135,21 @@ export function renderStackList(
   const hasExpiry = stacks.some(({ Preview }) => Preview) || format?.includes('Expires') === true;
   const rows = stacks
     .toSorted((left, right) => compareNatural(left.Name, right.Name))
-    .map(({ Name, Services, Release, Preview }) => [
+    .map(({ Name, Services, Release, Preview, Offline }) => [
       Name,
       String(Services.length),
       String(Release?.Number ?? ''),
-      Release?.State ?? '',
+      // Scripts read the release's result from `{{.State}}`.
+      stateText(Release?.State, format ? undefined : Offline),
       Release ? humanAgo(parseRfc3339(Release.StartedAt) ?? 0, nowMs) : '',
       ...(hasExpiry ? [expiryText(Preview, nowMs)] : []),
     ]);
   const fields = ['Name', 'Services', 'Release', 'State', 'Started'];
   return renderList(hasExpiry ? [...fields, 'Expires'] : fields, rows, format);
+}
+
+function stateText(release: string | undefined, offline: StackSummary['Offline']): string {
+  return [offline, offline && release === 'succeeded' ? '' : release].filter(Boolean).join(', ');
 }
 
 /** The table of `stack history`. */

@@ -46,6 +46,8 @@ import { dataProgress, isUndoable } from '../../rollback/rules/data-rollback.ts'
 import { unsavedDataWarning } from '../../../backups/rules/unsaved-data.ts';
 import { failureAdvice } from '../../checkpoints/rules/advice.ts';
 import { awaitedNodeText } from '../../checkpoints/rules/scope.ts';
+import { isStopped } from '../../../store/replicas.ts';
+import { isFinishedOneShot } from './current-condition.ts';
 import { unexitedJobs } from './waiting.ts';
 import { upgradeReports } from '../../postgres-upgrade/rules/progress.ts';
 
@@ -118,7 +120,22 @@ function stackSummary(
     Services: listed.toSorted((left, right) => compareText(left.Name, right.Name)),
     Release: stack && latest && releaseSummary(view, stack, latest),
     Preview: stack?.releases.preview && previewView(view, stack.releases.preview),
+    Offline: whyOffline(view, name, services),
   };
+}
+
+function whyOffline(
+  view: StoreView,
+  name: string,
+  services: readonly ServiceRow[],
+): http.StackSummary['Offline'] {
+  const others = services.filter(({ current }) => !isStopped(current.spec));
+  const hasStopped = others.length < services.length;
+  if (hasStopped && others.every((one) => one.job ?? isFinishedOneShot(view, one, view.clusterMs)))
+    return 'stopped';
+  if (view.row(Table.maintenances, name) && services.some(({ current }) => current.spec.route))
+    return 'maintenance';
+  return hasStopped ? 'partly stopped' : undefined;
 }
 
 function releaseSummary(view: StoreView, stack: StackRow, release: Release): http.ReleaseSummary {

@@ -33,7 +33,7 @@ async function status(given = {}): Promise<string> {
     '/shoal/volumes/problems': [],
     '/shoal/problems': given.problems ?? [],
     '/shoal/conditions': services.map(({ ID }, at) => ({ ID, State: at === 0 ? state : 'ready' })),
-    '/shoal/stacks': [{ Name: 'shop', Release: { State: release } }],
+    '/shoal/stacks': [{ Name: 'shop', Release: { State: release }, Offline: given.Offline }],
   };
   const call = async ({ path }) => {
     if (path in routes && path !== given.lacks) return routes[path];
@@ -73,6 +73,8 @@ test.each([
   ['an update', { web: { more: { UpdateStatus: { State: 'updating' } } } }],
   ['a running release', { release: 'running' }],
   ['a release that was rolled back', { release: 'rolled-back' }],
+  ['stopped services', { Offline: 'stopped' }],
+  ['a maintenance', { Offline: 'maintenance' }],
   ['a problem of its own', problem('shop')],
   ['a problem of a service', problem('id-shop-web')],
   ['a problem of a volume', problem('shop_data')],

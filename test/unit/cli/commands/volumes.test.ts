@@ -333,6 +333,18 @@ describe('node drain', () => {
     expect(err).toBe('db.1: stays on the node, because it has data\n');
   });
 
+  test.each([
+    ['everything on n1', true],
+    ['db.1', undefined],
+  ])('says that it stops %s', async (what, LacksNode) => {
+    const tasks = [
+      { ...task, LacksNode: true },
+      { ...task, ID: 't2', Name: 'web.1', LacksNode },
+    ];
+    const { err } = await drain({}, { tasks: [tasks], volumes: [[]] });
+    expect(err).toBe(`The drain stops ${what}, because no other node can take over.\n`);
+  });
+
   test('waits for a move that takes longer than a replacement may be pending', async () => {
     const busy = Array.from({ length: 30 }, () =>
       volume('moves', { Busy: moving({ State: 'stopping' }) }),

@@ -120,3 +120,10 @@ test.each([
   await api.ask('GET', `/shoal/stacks/shop/logs?stdout=1&${query}`);
   expect(api.control.api.logsAsked.options.readsKept).toBe(readsKept);
 });
+
+test('a search is limited to a release, which must be a number', async () => {
+  await search('release=3');
+  expect(api.control.api.logsAsked.selector.release).toBe(3);
+  for (const release of ['0', 'latest', '1.5'])
+    expect((await search(`release=${release}`)).status).toBe(400);
+});
