@@ -78,5 +78,7 @@ function activityOf({ Offline }: StackSummary, services: readonly ShownService[]
     return { tone: 'busy', label: 'Starting' };
   if (Offline) return { tone: Offline === 'stopped' ? 'idle' : 'warn', label: capitalize(Offline) };
   const isUp = services.some(({ Running, IsAsleep }) => Running > 0 || IsAsleep);
-  return isUp ? { tone: 'good', label: 'Healthy' } : { tone: 'idle', label: 'Idle' };
+  if (isUp) return { tone: 'good', label: 'Healthy' };
+  // The list of stacks and that of services load one after the other.
+  return { tone: 'idle', label: services.some(({ IsStopped }) => IsStopped) ? 'Stopped' : 'Idle' };
 }

@@ -67,6 +67,7 @@ const starting = { ...up, Running: 0 };
 test.each([
   ['Maintenance', 'maintenance', [up]],
   ['Stopped', 'stopped', [stopped]],
+  ['Stopped', undefined, [stopped]],
   ['Partly stopped', 'partly stopped', [up, stopped]],
   ['Starting', 'partly stopped', [starting, stopped]],
   ['Stopping', 'stopped', [{ ...stopped, Running: 1 }]],
