@@ -9541,8 +9541,8 @@ export interface DatabaseUpgrade {
   readonly directory: string;
   /** The id under which the node keeps the old files. */
   readonly keepAs: string;
-  /** The volume has the new files. */
-  readonly isSwapped: boolean;
+  /** Cluster time since which the volume has the new files, or 0. */
+  readonly swappedAtMs: number;
   /** Cluster time of the old version's stop, and of the new version's first listener. */
   readonly startedAtMs: number;
   readonly endedAtMs: number;
@@ -9563,7 +9563,7 @@ export function newDatabaseUpgrade(fields: Partial<DatabaseUpgrade> = {}): Datab
     target: fields.target ?? '',
     directory: fields.directory ?? '',
     keepAs: fields.keepAs ?? '',
-    isSwapped: fields.isSwapped ?? false,
+    swappedAtMs: fields.swappedAtMs ?? 0,
     startedAtMs: fields.startedAtMs ?? 0,
     endedAtMs: fields.endedAtMs ?? 0,
   };
@@ -9593,7 +9593,7 @@ export function writeDatabaseUpgrade(writer: Writer, value: DatabaseUpgrade): vo
   if (value.target !== '') writer.string(66, value.target);
   if (value.directory !== '') writer.string(74, value.directory);
   if (value.keepAs !== '') writer.string(82, value.keepAs);
-  if (value.isSwapped) writer.bool(88, value.isSwapped);
+  if (value.swappedAtMs !== 0) writer.uint64(88, value.swappedAtMs, 'DatabaseUpgrade.swappedAtMs');
   if (value.startedAtMs !== 0) writer.uint64(96, value.startedAtMs, 'DatabaseUpgrade.startedAtMs');
   if (value.endedAtMs !== 0) writer.uint64(104, value.endedAtMs, 'DatabaseUpgrade.endedAtMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
@@ -9613,7 +9613,7 @@ export function readDatabaseUpgrade(reader: Reader): DatabaseUpgrade {
     target: '',
     directory: '',
     keepAs: '',
-    isSwapped: false,
+    swappedAtMs: 0,
     startedAtMs: 0,
     endedAtMs: 0,
   };
@@ -9652,7 +9652,7 @@ export function readDatabaseUpgrade(reader: Reader): DatabaseUpgrade {
         value.keepAs = reader.string('keepAs');
         break;
       case 88:
-        value.isSwapped = reader.bool('isSwapped');
+        value.swappedAtMs = reader.uint64('swappedAtMs');
         break;
       case 96:
         value.startedAtMs = reader.uint64('startedAtMs');

@@ -1,7 +1,9 @@
 /** Debian's PostgreSQL goes to conda-forge's 18 and back, under an application that keeps writing. Each step continues from the one before. */
 import { writeFile } from 'node:fs/promises';
-import { beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 
+import { startS3 } from '../integration/lib/s3-server.ts';
+import { outsideAddress } from '../integration/testbed/network.ts';
 import { isAsShown } from '../lib/page-steps.ts';
 import { Cluster, patience } from './lib/project-cluster.ts';
 import { images, oldMajor } from './postgres-upgrade/images.ts';
@@ -10,6 +12,7 @@ import { Shop } from './postgres-upgrade/shop.ts';
 const cluster = new Cluster(images, undefined, { managers: 1, workers: 1 });
 const shop = new Shop(cluster);
 const deploy = 'shoal deploy --accept major/db';
+const started = new AsyncDisposableStack();
 let oldFile: string;
 
 /** Only a temporary server turns `fsync` off, so this index can slow its work down or make it fail. */
@@ -36,14 +39,15 @@ async function expectEverythingOn(major: number): Promise<void> {
 
 beforeAll(async () => {
   await writeFile(cluster.path('password'), 'the master password\n');
+  const { location, envFile } = started.use(await startS3(cluster.bed.outside, outsideAddress));
   await cluster.must(`
-    shoal volume repository set /srv/backups --password-file password --schedule '0 0 1 1 *'
+    shoal volume repository set ${location} --env-file ${envFile} --password-file password --schedule '0 0 1 1 *'
     shoal node update --availability drain n1`);
   await shop.create();
   oldFile = await shop.read();
   await shop.sql(`create extension pg_trgm; create table orders (id serial primary key, item text);
     insert into orders (item) select 'tea' from generate_series(1, 1000);
-    create unlogged table cache as select 1 as one; ${trap('null')}; create index on cache (trap(one));
+    create table trapped as select 1 as one; ${trap('null')}; create index on trapped (trap(one));
     select lo_from_bytea(4711, 'logo'); set password_encryption = md5; create user analyst password 'hush'`);
   await shop.sql('create database reports owner analyst');
   await shop.sql("alter system set work_mem = '7MB'");
@@ -55,6 +59,7 @@ beforeAll(async () => {
   );
   await shop.sql('create table visits as select 7', '-U analyst -d reports');
 }, 600_000);
+afterAll(() => started.disposeAsync());
 
 describe('a new version of PostgreSQL', { timeout: 600_000 }, () => {
   test('the plan refuses the old mount point, and an extension that the new image lacks', async () => {
@@ -100,6 +105,7 @@ describe('a new version of PostgreSQL', { timeout: 600_000 }, () => {
   });
 
   test('an error of the load leaves the old version on all its data', async () => {
+    await shop.sql('create unlogged table cache as select 1');
     await shop.sql(trap("raise ''no luck''"));
     await toNewVersion();
     expect(await shop.run(deploy, 3)).toMatch(/shop_data is unchanged on PostgreSQL .*no luck/);
@@ -146,6 +152,8 @@ describe('a new version of PostgreSQL', { timeout: 600_000 }, () => {
     await toNewVersion();
     const job = `  migrate:\n    image: ${cluster.registry}/acme/shop:1\n    command: ["false"]\n    depends_on: [db]`;
     await shop.edit('  db:\n', `${job}\n    deploy: { mode: replicated-job }\n  db:\n`);
+    const wait = 'depends_on: { migrate: { condition: service_completed_successfully } }';
+    await shop.edit('  web:\n', `  web:\n    ${wait}\n`);
     expect(await shop.run(deploy, 3)).toContain('db stays on PostgreSQL 18');
     await toNewVersion();
     await shop.run('shoal deploy');

@@ -12,7 +12,7 @@ import { planQuestion } from '../../../proto/http/plan-questions.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import { deadlines } from '../../deadlines.ts';
-import { dataRecord, isStored, versionOf } from '../data/rules/data-record.ts';
+import { dataRecord, foreignRecords, isStored, versionOf } from '../data/rules/data-record.ts';
 import {
   changesImage,
   databaseData,
@@ -70,12 +70,7 @@ export async function withVersionQuestions(
   const { view } = nodes;
   const { plan, copy } = planned;
   if (plan.Errors.length > 0) return planned;
-  // The volume may come from another stack.
-  const others = view.rows(Table.stacks).filter(({ id }) => id !== plan.Stack);
-  const record = [
-    ...dataRecord(view, plan.Stack),
-    ...others.flatMap(({ memory }) => memory.data?.mounts ?? []),
-  ];
+  const record = [...dataRecord(view, plan.Stack), ...foreignRecords(view, plan.Stack)];
   const leaving = planned.services.flatMap((one) => (one.action === 'remove' ? one.spec.name : []));
   const [source] = copy?.sources ?? [];
   const returned: string[] = [];

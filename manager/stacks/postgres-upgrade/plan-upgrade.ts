@@ -20,7 +20,7 @@ import { deadlines } from '../../deadlines.ts';
 import { pinnedImage } from '../../images/rules/image-pin.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import type { DatabaseData } from '../data/rules/database-changes.ts';
-import { whyMisplaced } from './rules/upgrades.ts';
+import { majorOf, whyMisplaced } from './rules/upgrades.ts';
 
 /** A slow server's rate, for a first estimate. docs/development/benchmarks.md has a measured one. */
 const bytesPerMinute = 1_000_000_000;
@@ -89,8 +89,4 @@ function bareTask({ proposer }: NodeJobParts, spec: ServiceSpec): ReturnType<typ
   const { pushedImage = false, registryAuth = '' } = spec.task?.container ?? {};
   const image = pinnedImage(proposer.view, spec);
   return newTaskSpec({ container: newContainerSpec({ image, pushedImage, registryAuth }) });
-}
-
-function majorOf(version: string): number {
-  return Number(/\d+/.exec(version)?.[0]);
 }

@@ -1,6 +1,7 @@
 // The leader's part of an upgrade. The node fills a new directory first, and only a stored phase lets it swap.
 import { isShoalError, refused } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { errorOf } from '../../../common/run/failures.ts';
 import type { OfflineService, RestoreVolumeJob } from '../../../proto/gen/backups.ts';
 import {
   newVolumeOperation,
@@ -13,7 +14,6 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { NodeJobs, type NodeJobParts } from '../../backups/repository/node-jobs.ts';
 import { offlineService } from '../../backups/volume-restore/offline-service.ts';
 import { restoreJob } from '../../backups/volume-restore/restore-runner.ts';
-import { serviceNamed } from '../../controlapi/services/service.ts';
 import { wakeOn } from '../../leader/jobs.ts';
 import type { LeaderJobParts, LeaderWriter } from '../../leader/leader-writer.ts';
 import { tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
@@ -21,9 +21,11 @@ import { checkpointDraft } from '../checkpoints/rules/steps.ts';
 import { withImage } from '../plan/images.ts';
 import { afterFailure, faultWith } from '../release/rules/progress.ts';
 import { stateChangeDraft } from '../release/rules/state-change.ts';
-import { activeRelease, partsOf } from '../rules/stack.ts';
+import { activeRelease, partsOf, stackOf } from '../rules/stack.ts';
 import { upgradeRequest } from './plan-upgrade.ts';
 import { withUpgrade } from './rules/progress.ts';
+
+const swapRetry = { pauseMs: 2000, refusalsMax: 30 };
 
 export interface UpgradeParts extends NodeJobParts, Pick<LeaderJobParts, 'subscribe'> {
   readonly writer: LeaderWriter;
@@ -57,11 +59,7 @@ export class UpgradeRunner {
   async #stage(signal: AbortSignal): Promise<void> {
     const { view } = this.#parts.proposer;
     const { volume, serviceId, formerService, formerImage } = this.#upgrade;
-    using changed = wakeOn(this.#parts.subscribe, [Table.tasks]);
-    while (tasksMounting(view, volume, volumeRow(view, volume)?.home.nodeId ?? '').length > 0) {
-      await changed.wait(signal);
-      signal.throwIfAborted();
-    }
+    await this.#untilStopped(signal);
     await this.#enter(ReturnPhase.returnUpgradeWanted, ReturnPhase.returnUpgrading, signal);
     if (this.#phase() !== ReturnPhase.returnUpgrading) return;
     const service = view.service(asId(serviceId));
@@ -70,10 +68,10 @@ export class UpgradeRunner {
       const slot = { service: { ...service, current: { ...service.current, spec } }, slot: 1 };
       return offlineService(view, slot, `${this.#release.id}-${side}`);
     };
-    // After `compose down`, only the image of the old spec is known.
+    // Without an old spec in this stack, the old image gets the new one. Another stack's spec would expose its secrets.
     const former =
       partsOf(view, this.#release).find(({ before }) => before?.name === formerService)?.before ??
-      (serviceNamed(view, formerService) ?? service).current.spec;
+      service.current.spec;
     const request = upgradeRequest(this.#upgrade, {
       former: offline(withImage(former, formerImage, []), 'old'),
       next: offline(service.current.spec, 'new'),
@@ -88,23 +86,46 @@ export class UpgradeRunner {
     await this.#enter(ReturnPhase.returnUpgrading, next, signal);
   }
 
-  /** Only the node's answer tells which version the files have, so this also goes on after the release has failed. */
+  /** The release holds the tasks of its own stack. */
+  async #untilStopped(signal: AbortSignal): Promise<void> {
+    const { view } = this.#parts.proposer;
+    const { volume } = this.#upgrade;
+    using changed = wakeOn(this.#parts.subscribe, [Table.tasks]);
+    for (; ; await changed.wait(signal)) {
+      signal.throwIfAborted();
+      const tasks = tasksMounting(view, volume, volumeRow(view, volume)?.home.nodeId ?? '');
+      if (tasks.length === 0) return;
+      const foreign = tasks.find(({ revision }) => stackOf(revision.spec) !== this.#stack);
+      if (foreign) throw refused(`${foreign.revision.spec.name} also uses it: stop that first`);
+    }
+  }
+
+  /**
+   * Only the node's answer tells which version the files have, so this also goes on after the release has failed.
+   * A standby may take the staged files over meanwhile, and refuses until it has mounted them.
+   */
   async #swap(signal: AbortSignal): Promise<void> {
-    const { jobs, job } = this.#target();
-    await jobs.run((client, inner) => client.restore('swap', job, inner), signal, {
-      repeat: 'until-removed',
-    });
+    const { clock, proposer } = this.#parts;
+    for (let refusals = 0; ; await clock.sleep(swapRetry.pauseMs, signal)) {
+      const { jobs, job, nodeId } = this.#target();
+      const swap = jobs.run((client, inner) => client.restore('swap', job, inner), signal);
+      const error = await errorOf(swap, signal);
+      if (error === undefined) break;
+      const isAway = error.code === 'unavailable' && proposer.view.node(asId<'node'>(nodeId));
+      if (!isAway) refusals += 1;
+      if (refusals > swapRetry.refusalsMax) throw error;
+    }
     await this.#enter(ReturnPhase.returnSwapping, ReturnPhase.returnReady, signal);
   }
 
-  #target(): { readonly jobs: NodeJobs; readonly job: RestoreVolumeJob } {
+  #target(): { readonly jobs: NodeJobs; readonly job: RestoreVolumeJob; readonly nodeId: string } {
     const { view } = this.#parts.proposer;
     const { volume, keepAs } = this.#upgrade;
     const row = volumeRow(view, volume);
     if (row === undefined) throw refused(`volume ${volume} was removed`);
     const operation = newVolumeOperation({ id: this.#release.id, toNodeId: row.home.nodeId });
     const job = { ...restoreJob(view, row, operation), keepAs };
-    return { jobs: new NodeJobs(this.#parts, row.home), job };
+    return { jobs: new NodeJobs(this.#parts, row.home), job, nodeId: row.home.nodeId };
   }
 
   #current(): Release | undefined {
@@ -123,8 +144,9 @@ export class UpgradeRunner {
     const { returns, upgrades } = release;
     if (phase === undefined)
       return { ...release, returns: returns.filter(isOther), upgrades: upgrades.filter(isOther) };
+    const swappedAtMs = phase === ReturnPhase.returnReady ? this.#parts.writer.nowMs : 0;
     return {
-      ...withUpgrade(release, serviceId, { isSwapped: phase === ReturnPhase.returnReady }),
+      ...withUpgrade(release, serviceId, { swappedAtMs }),
       returns: returns.map((one) => (isOther(one) ? one : { ...one, phase })),
     };
   }

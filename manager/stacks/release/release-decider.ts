@@ -85,6 +85,7 @@ import {
   firstOpen,
   takeTurn,
   awaitCheckpoint,
+  awaitUpgrade,
   judge,
   unfinished,
 } from './stages.ts';
@@ -202,6 +203,7 @@ export class ReleaseDecider implements Decider {
       awaitCheckpoint,
       awaitData,
       fillCopy,
+      awaitUpgrade,
     ];
     const logins = this.#logins.getOrInsertComputed(
       stack.id,

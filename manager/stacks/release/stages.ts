@@ -28,6 +28,7 @@ import { withFinalTally } from './rules/release-traffic.ts';
 import { withTried } from '../../images/updates/rules/checks.ts';
 import { stateChangeDraft } from './rules/state-change.ts';
 import type { Scope } from './steps.ts';
+import { isUpgrading } from '../rules/data-hold.ts';
 
 /** The next change set, or the cluster time at which to look again. */
 export type Next = Draft | number | undefined;
@@ -126,6 +127,14 @@ export function awaitCheckpoint(scope: Scope): ReturnType<Stage> {
   if (lacking) return fatal(unchangedBecause(lacking));
   if (!isSkipped || !(isRequired(release.checkpoint) || release.isScheduled)) return [];
   return fatal(unchangedBecause(checkpointFailure(release, reason)));
+}
+
+/** No service is judged while its database is being upgraded, and the release cannot succeed without that upgrade. */
+export function awaitUpgrade({ view, release, nowMs }: Scope): ReturnType<Stage> {
+  const [volume] = release.returns.find(isUpgrading)?.volumes ?? [];
+  if (volume === undefined) return [];
+  const cause = `the upgrade of ${volume.name} has not ended after ${release.timeoutMs / 1000} s`;
+  return unfinished(cause, deadlineOf(view, release, [], nowMs).atMs());
 }
 
 function checkpointFailure({ checkpoint, isScheduled }: Release, reason = ''): string {

@@ -72,8 +72,11 @@ function stepBack(scope: Scope, way: DatabaseReturn): Draft | undefined {
     const text = isDone
       ? 'is back on its old version, with all that it had written'
       : `could not get the files of its old version back (${operation?.error || 'the restore was given up'})`;
-    const isSwapped = !isDone;
-    const after = withUpgrade(afterReturn(scope, way, text), way.serviceId, { isSwapped });
+    const after = withUpgrade(
+      afterReturn(scope, way, text),
+      way.serviceId,
+      isDone ? { swappedAtMs: 0 } : {},
+    );
     const told = { ...scope, release: after };
     return replacing(told, way, isDone ? ReturnPhase.returnDone : undefined);
   }

@@ -40,10 +40,15 @@ export function returnOf(
   return activeReturns(deployedStack(view, spec)).find((one) => one.serviceId === serviceId);
 }
 
-/** True if that version of a database may not run on its volumes now. */
+/** True if that version of a database, or another service with a volume that is being upgraded, may not run now. */
 export function isHeldByReturn(view: StoreView, revision: SpecRevisionRow): boolean {
   const way = returnOf(view, revision);
-  if (way === undefined) return false;
+  if (way === undefined) {
+    const { mounts = [] } = revision.spec.task?.container ?? {};
+    return activeReturns(deployedStack(view, revision.spec))
+      .filter(isUpgrading)
+      .some(({ volumes }) => mounts.some(({ source }) => source === volumes[0]?.name));
+  }
   const isNew = imageOf(revision.spec) === way.image;
   return way.phase !== (isNew ? ReturnPhase.returnReady : ReturnPhase.returnDone);
 }

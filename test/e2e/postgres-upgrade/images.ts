@@ -3,12 +3,15 @@ import { loadDebianImage } from '../../integration/lib/debian-image.ts';
 import { loadServer, servers, type Server } from '../rewind/images.ts';
 
 const [debian, conda] = servers;
+/** The user `postgres` has another id there. */
+const alpine = { ...debian, setup: 'sed -i s/999/70/g etc/passwd bin/docker-entrypoint.sh' };
 
 function postgres(server: Server, variables: string, modules: readonly string[]) {
   const { home, version } = server;
   const tools = [
     ...server.tools,
     `${home}/bin/pg_dumpall`,
+    '/usr/lib/*/libnss_wrapper.so',
     ...modules.map((name) => `${home}/lib/${name}.so`),
   ];
   return (socket: string, name: string) =>
@@ -26,7 +29,7 @@ export const oldMajor: number = debian.version;
 
 export const images = {
   'postgres:15': postgres(debian, onDebian, ['pg_trgm', 'adminpack']),
-  'postgres:15-alpine': postgres(debian, 'DOCKER_PG_LLVM_DEPS=llvm', ['pg_trgm']),
+  'postgres:15-alpine': postgres(alpine, 'DOCKER_PG_LLVM_DEPS=llvm', ['pg_trgm']),
   'postgres:18': postgres(conda, onDebian, ['pg_trgm']),
   'acme/shop:1': (socket: string, name: string) =>
     loadDebianImage(socket, name, {

@@ -381,7 +381,9 @@ export class ReleasesRig extends DeciderRig {
     if (way && !release.failure) {
       const ready = { ...way, copyId: release.id, phase: ReturnPhase.returnReady };
       const returns = release.returns.map((one) => (one === way ? ready : one));
-      const swapped = withUpgrade({ ...release, returns }, way.serviceId, { isSwapped: true });
+      const swapped = withUpgrade({ ...release, returns }, way.serviceId, {
+        swappedAtMs: this.fixture.wallMs,
+      });
       this.fixture.change(checkpointDraft(stack, swapped, {}));
     }
     for (const row of release?.returns[0] ? volumesOfOperation(this.view, release.id) : []) {

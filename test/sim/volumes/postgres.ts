@@ -10,10 +10,14 @@ const encoder = new TextEncoder();
 export function simPostgres(copies: NodeCopies, files: RestoreFiles, clock: Clock) {
   const isUpgraded = (path: string): boolean =>
     copies.writesOf(copies.nameOf(path.replace('/PG_VERSION', ''))).includes(upgradeRow);
+  const dataDirectoriesIn = async (top: string) => [
+    { top, path: top, owner: { uid: 70, gid: 70 } },
+  ];
   return {
     scratch: async () => ({ path: '', [Symbol.asyncDispose]: async () => undefined }),
     logFiles: {
-      dataDirectoriesIn: async (top: string) => [{ top, path: top, owner: { uid: 70, gid: 70 } }],
+      dataDirectories: dataDirectoriesIn,
+      dataDirectoriesIn,
       read: async (path: string) => encoder.encode(isUpgraded(path) ? '18\n' : '15\n'),
     },
     /** The directory gets its content at once, which nothing can see before the load has ended. */

@@ -19,6 +19,8 @@ select 'closed', datname from pg_database where datname <> 'template0' and not d
 select 'obstacle', format('the tablespace %s does not come along: move its tables to pg_default, and drop it', spcname)
   from pg_tablespace where spcname !~ '^pg_';
 select 'obstacle', format('the prepared transaction %L would be lost: commit it or roll it back', gid) from pg_prepared_xacts;
+select 'obstacle', 'the new log would overwrite the old one in its archive: turn archive_mode off first, and give the new version its own archive'
+  where current_setting('archive_mode') <> 'off';
 select 'loss', format('the replication slot %s', slot_name) from pg_replication_slots where slot_name <> 'shoal_rewind' and not temporary;
 select 'loss', format('the progress of the subscription %s, which is then disabled', subname) from pg_subscription;`;
 

@@ -35,6 +35,14 @@ const sessionOptions = ['statement_timeout', 'lock_timeout', 'default_transactio
   .map((name) => `-c ${name}=0`)
   .join(' ');
 
+/** `initdb` and `postgres --single` need a name for the files' owner, whom the image may not know. The official images have this library. */
+const namedUser = `if ! id -un >/dev/null 2>&1; then
+  export NSS_WRAPPER_PASSWD=${sharedPath}/passwd NSS_WRAPPER_GROUP=${sharedPath}/group
+  echo "postgres:x:$(id -u):$(id -g)::/:/bin/false" >$NSS_WRAPPER_PASSWD
+  echo "postgres:x:$(id -g):" >$NSS_WRAPPER_GROUP
+  export LD_PRELOAD=libnss_wrapper.so
+fi`;
+
 export interface ServerParts extends Pick<BackupPorts, 'containers'> {
   readonly offline: OfflineContainers;
 }
@@ -96,7 +104,8 @@ export PGHOST=${sharedPath} PGPORT=${this.#port} PGUSER=${shellQuote(this.superu
   /** Reads the superuser from existing files, because `POSTGRES_USER` may have changed since the first start. */
   async findSuperuser(): Promise<void> {
     const file = `${sharedPath}/superuser`;
-    const name = await this.shell(`rm -f "$PGDATA/postmaster.pid"
+    const name = await this.shell(`${namedUser}
+rm -f "$PGDATA/postmaster.pid"
 [ ! -e "$PGDATA/standby.signal" ] || { echo 'it is a replica: copy it again from its upgraded primary' >&2; exit 1; }
 echo "copy (select rolname from pg_catalog.pg_authid where oid = 10) to '${file}'" |
   postgres --single ${this.#options([])} template1 >/dev/null
@@ -104,15 +113,12 @@ cat ${file}`);
     this.superuser = name.trimEnd();
   }
 
-  /** `initdb` needs a name for its user. The official images have a library that supplies one. */
+  /** The task may run as another user, and its entrypoint takes over only `PGDATA` itself. The directories above that stay open. */
   async initialize(superuser: string, flags: readonly string[]): Promise<void> {
     this.superuser = superuser;
-    await this.shell(`if ! id -un >/dev/null 2>&1; then
-  export NSS_WRAPPER_PASSWD=${sharedPath}/passwd NSS_WRAPPER_GROUP=${sharedPath}/group
-  echo "postgres:x:$(id -u):$(id -g)::/:/bin/false" >$NSS_WRAPPER_PASSWD
-  echo "postgres:x:$(id -g):" >$NSS_WRAPPER_GROUP
-  export LD_PRELOAD=libnss_wrapper.so
-fi
+    await this.shell(`${namedUser}
+umask 022
+mkdir -p "$(dirname "$PGDATA")"
 initdb --no-sync --auth=trust ${[`--username=${superuser}`, ...flags].map(shellQuote).join(' ')} >/dev/null`);
   }
 

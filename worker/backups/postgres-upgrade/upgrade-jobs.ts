@@ -58,11 +58,13 @@ export class UpgradeJobs {
     upgrade: PostgresUpgrade,
     signal: AbortSignal,
   ): Promise<UpgradeFacts> {
-    const { copies, containers } = this.#parts;
+    const { copies, containers, files } = this.#parts;
     const source = await this.#source(name, upgrade, signal);
     if (typeof source !== 'object') return newUpgradeFacts({ obstacle: source ?? '' });
     const { neededBytes } = source;
-    const { freeBytes } = await copies.storageFor(neededBytes, signal);
+    const { freeBytes } = await (source.volume.pairId === undefined
+      ? copies.storageFor(neededBytes, signal)
+      : files.space(source.volume));
     let facts = newUpgradeFacts({ neededBytes, freeBytes });
     const task = (await copies.host.users(signal)).find(
       (one) => one.isRunning && mounts(one, name),
@@ -99,6 +101,10 @@ export class UpgradeJobs {
           ? this.#reindexCopy(work, target, hold)
           : this.#loadDump(work, target, hold),
       );
+      // Another mount of the container may have covered the directory, and taken the data with it.
+      const filled = await this.#parts.logFiles.dataDirectories(target, hold.signal);
+      if (!filled.some((one) => upgrade.target + inVolume(one) === upgrade.directory))
+        throw refused(`${upgrade.directory} does not lie in the volume: mount the volume there`);
     });
     return newUpgradeFacts({ neededBytes: source.neededBytes });
   }

@@ -20,6 +20,7 @@ import { volumeRow } from '../../../volumes/rules/users.ts';
 import { givenToStack } from '../../variables/rules/given-variables.ts';
 import { overlaps } from './host-paths.ts';
 import {
+  allReleases,
   currentRelease,
   isMember,
   keptReleases,
@@ -78,13 +79,18 @@ export function dataRecord(view: StoreView, name: string): readonly DataMount[] 
   const stack = view.row(Table.stacks, name);
   const specs = servicesOfStack(view, name).map(({ current }) => current.spec);
   const stored = stack?.memory.data?.mounts ?? (stack ? reconstruct(view, stack) : []);
+  const unswapped = unswappedVolumes(stack);
   const left = stored.filter(
     ({ service, volume }) => !specs.some((spec) => spec.name === service) && isStored(view, volume),
   );
   const live = specs
     .toSorted((one, other) => compareText(one.name, other.name))
     .flatMap((spec) => dataOfSpec(view, spec));
-  const withData = live.filter(({ volume }) => volume !== '');
+  const isBehind = ({ volume }: DataMount): boolean => unswapped.includes(volume);
+  const withData = [
+    ...live.filter((one) => one.volume !== '' && !isBehind(one)),
+    ...stored.filter((one) => isBehind(one) && !left.includes(one)),
+  ];
   if (currentRelease(stack)) return [...withData, ...left];
   // An older version has not read the data unless its release succeeds.
   const images = knownImages(view, name);
@@ -98,6 +104,19 @@ export function dataRecord(view: StoreView, name: string): readonly DataMount[] 
       : one;
   };
   return [...withData.map(withFiles), ...left];
+}
+
+/** The volumes whose service already has a version that their files lack. The stack's removal can leave them so. */
+function unswappedVolumes(stack: StackRow | undefined): readonly string[] {
+  const last = allReleases(stack?.releases).at(-1);
+  const isOpen = last !== undefined && (last.endedAtMs === 0 || last.failure?.isRemoval === true);
+  return isOpen ? last.upgrades.flatMap((one) => (one.swappedAtMs === 0 ? one.volume : [])) : [];
+}
+
+/** The records of all other stacks, from which a volume may come. */
+export function foreignRecords(view: StoreView, stack: string): readonly DataMount[] {
+  const others = view.rows(Table.stacks).filter(({ id }) => id !== stack);
+  return others.flatMap(({ memory }) => memory.data?.mounts ?? []);
 }
 
 /** An image's own word goes before that of its tag. */

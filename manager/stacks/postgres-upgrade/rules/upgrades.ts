@@ -7,6 +7,7 @@ import {
 import { databaseAtPath, pgdataIn } from '../../../../common/pure/volumes/databases.ts';
 import {
   newDatabaseUpgrade,
+  Table,
   type DatabaseUpgrade,
   type DataMount,
   type Release,
@@ -19,7 +20,12 @@ import type { StoreView } from '../../../store/view.ts';
 import { homeNode } from '../../../volumes/rules/copies.ts';
 import { isAtOrBelow } from '../../../volumes/rules/databases/seen-databases.ts';
 import { volumeRow } from '../../../volumes/rules/users.ts';
-import { dataOfSpec, dataRecord, knownImages } from '../../data/rules/data-record.ts';
+import {
+  dataOfSpec,
+  dataRecord,
+  foreignRecords,
+  knownImages,
+} from '../../data/rules/data-record.ts';
 import {
   databaseData,
   leavesDirectory,
@@ -29,6 +35,8 @@ import {
 } from '../../data/rules/database-changes.ts';
 import { copyOf } from '../../rules/stack-copy.ts';
 import { predecessorsOf, partsOf, stackOf } from '../../rules/stack.ts';
+
+const earlierPoint = '/var/lib/postgresql/data';
 
 /** Undefined if the step needs no work from Shoal. A text says why Shoal cannot do that work. */
 export function upgradeOf(
@@ -61,16 +69,22 @@ export function upgradeOf(
   });
 }
 
-/** From version 18 on, the official image has its data one level above its earlier mount point. */
+/** Up to version 17, the official image declares a `VOLUME` that covers a mount above it. Later versions need that higher mount. */
 export function whyMisplaced({
   volume,
   to,
   target,
   directory,
 }: DatabaseUpgrade): string | undefined {
-  if (isAtOrBelow(directory, target)) return undefined;
-  const point = directory.replace(/\/\d+\/docker$/, '');
+  const isCovered =
+    majorOf(to) < 18 && isAtOrBelow(directory, earlierPoint) && !isAtOrBelow(target, earlierPoint);
+  if (isAtOrBelow(directory, target) && !isCovered) return undefined;
+  const point = isCovered ? earlierPoint : directory.replace(/\/\d+\/docker$/, '');
   return `${to} keeps its data in ${directory}: mount the volume ${volume} at ${point} instead of ${target}.`;
+}
+
+export function majorOf(version: string): number {
+  return Number(/\d+/.exec(version)?.[0]);
 }
 
 /**
@@ -109,10 +123,13 @@ export function upgradeOfPart(
     ({ before }) => before?.name ?? [],
   );
   const copied = source && copiedData(view, source, filledBy(view, release, spec), spec);
-  const own = isAccepted && databaseData(view, stack.memory.data?.mounts ?? [], spec, leaving);
+  const record = [...(stack.memory.data?.mounts ?? []), ...foreignRecords(view, stack.id)];
+  const own = isAccepted && databaseData(view, record, spec, leaving);
   const data = copied || own;
   if (!data) return undefined;
-  const images = new Map([...knownImages(view, source ?? ''), ...knownImages(view, stack.id)]);
+  const images = new Map(
+    [...view.rows(Table.stacks), stack].flatMap(({ id }) => [...knownImages(view, id)]),
+  );
   const step = stepOf(images, data);
   const upgrade = typeof step === 'object' ? upgradeOf(view, images, data, step) : undefined;
   if (typeof upgrade !== 'object' || whyMisplaced(upgrade)) return undefined;

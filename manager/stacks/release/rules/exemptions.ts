@@ -32,11 +32,11 @@ export interface WarmUp {
 export function warmUpIn(
   view: StoreView,
   parts: readonly PartRow[],
-  { extensions }: Release,
+  { extensions, upgrades }: Release,
 ): (part: PartRow) => WarmUp {
   let times: ReadonlyMap<string, number> | undefined;
   return (part) => {
-    times ??= new Map(parts.map((one) => [one.spec.name, warmAtMs(view, one)]));
+    times ??= new Map(parts.map((one) => [one.spec.name, warmAtMs(view, one, upgrades)]));
     const dependents = new Set([part.spec.name]);
     for (const { spec } of parts)
       if (spec.dependsOn.some(({ name }) => dependents.has(name))) dependents.add(spec.name);
@@ -50,7 +50,7 @@ export function warmUpIn(
 }
 
 /** Cluster time by which a service should accept connections; 0 unless the release has written it. */
-function warmAtMs(view: StoreView, part: PartRow): number {
+function warmAtMs(view: StoreView, part: PartRow, upgrades: Release['upgrades']): number {
   const service = part.step === undefined ? undefined : serviceOfPart(view, part);
   if (service === undefined) return 0;
   // Restarts do not count, or two crashing services would wait for each other.
@@ -59,7 +59,8 @@ function warmAtMs(view: StoreView, part: PartRow): number {
     .filter(({ delayMs }) => delayMs === 0)
     .map((task) => task.runningSinceMs || (isLive(task) && !task.restart ? Infinity : 0));
   const startedAtMs = starts.reduce((last, atMs) => Math.max(last, atMs), part.updatedAtMs);
-  return Math.min(startedAtMs + warmUpMs, part.updatedAtMs + startMsMax);
+  const upgradedAtMs = upgrades.find(({ serviceId }) => serviceId === service.id)?.swappedAtMs ?? 0;
+  return Math.min(startedAtMs + warmUpMs, Math.max(part.updatedAtMs, upgradedAtMs) + startMsMax);
 }
 
 /** True for a service that looks like a one-shot, had failed before the release began, and keeps its spec. */

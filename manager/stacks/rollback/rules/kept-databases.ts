@@ -68,7 +68,7 @@ export function databasesToKeep(
       return whyKept(view, images, data, { state: outcome, isBlameless });
     };
     const upgrade = upgradeIn(release, row.id);
-    if (upgrade?.isSwapped === false) return [];
+    if (upgrade?.swappedAtMs === 0) return [];
     const why = upgrade ? `${upgrade.to}, to which its data has been upgraded` : byVersions();
     if (why === undefined) return [];
     const former = predecessorsOf(parts, part);
