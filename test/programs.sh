@@ -9,7 +9,7 @@ quick_needs='dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptab
   ps=procps curl=curl openssl=openssl age=age gcc=gcc /usr/include/stdio.h=libc6-dev /var/lib/dpkg/info/busybox-static.list=busybox-static'
 hosts_needs="$quick_needs zsh=zsh fish=fish haproxy=haproxy chromium=chromium nats-server=nats-server promtool=prometheus pebble=pebble
   rsync=rsync restic=restic getfattr=attr setfacl=acl mkfs.xfs=xfsprogs nginx=nginx-light gunicorn=gunicorn redis-server=redis-server
-  /usr/lib/postgresql/*/bin/postgres=postgresql rabbitmq-server=rabbitmq-server sqlite3=sqlite3 xz=xz-utils zstd=zstd
+  /usr/lib/postgresql/*/bin/postgres=postgresql rabbitmq-server=rabbitmq-server sqlite3=sqlite3 xz=xz-utils zstd=zstd /usr/lib/*/libnss_wrapper.so=libnss-wrapper
   /usr/lib/python3/dist-packages/pika=python3-pika faketime=faketime wg=wireguard-tools wireguard-go=wireguard-go
   debootstrap=debootstrap systemd-nspawn=systemd-container dpkg-scanpackages=dpkg-dev ssh=openssh-client"
 long_needs="$hosts_needs wrk=wrk etcd=etcd-server dig=bind9-dnsutils dnsmasq=dnsmasq-base

@@ -58,7 +58,7 @@ export class UpgradeRunner {
 
   async #stage(signal: AbortSignal): Promise<void> {
     const { view } = this.#parts.proposer;
-    const { volume, serviceId, formerService, formerImage } = this.#upgrade;
+    const { serviceId, formerService, formerImage } = this.#upgrade;
     await this.#untilStopped(signal);
     await this.#enter(ReturnPhase.returnUpgradeWanted, ReturnPhase.returnUpgrading, signal);
     if (this.#phase() !== ReturnPhase.returnUpgrading) return;
