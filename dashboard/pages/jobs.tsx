@@ -30,7 +30,7 @@ export function JobsPage(): VNode {
         noun="jobs"
         all={all}
         found={found}
-        hint="A job is a service with the mode replicated-job or global-job. The label shoal.cron.schedule gives it a schedule."
+        hint="Add x-shoal.cron.schedule to a service in your Compose file, or let another service wait for it to complete."
         head={
           <>
             <th>Job</th>

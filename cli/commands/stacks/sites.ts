@@ -78,7 +78,7 @@ function adviceOn(certificate: RouteCertificate): string {
   if (isOrdered(certificate)) return 'the order is pending. "shoal route ls" shows its result';
   const cause = certificate.Error?.replace(/\.$/, '') ?? 'it has expired';
   if (isFromSecret(certificate))
-    return `${cause}. Put a new certificate into a secret, and name it in the label shoal.http.tls`;
+    return `${cause}. Put a new certificate into a secret, and name it in x-shoal.route.tls`;
   // An error that prevents the order names its own remedy.
   if (certificate.State === 'pending') return cause;
   return `${cause}. Remove the cause, then run "shoal route config --acme-retry"`;

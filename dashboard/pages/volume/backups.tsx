@@ -38,9 +38,9 @@ export function BackupsCard({ name }: { readonly name: string }): VNode {
   ) : (
     <Action verb="Back up" subject={name} run={run}>
       <p>
-        A snapshot goes to the backup repository. The tasks pause briefly, unless the label
-        shoal.backup.mode says otherwise. As after every backup, the snapshots that
-        shoal.backup.keep does not keep are then removed.
+        A snapshot goes to the backup repository. The tasks pause briefly, unless
+        x-shoal.backup.mode says otherwise. As after every backup, the snapshots that
+        x-shoal.backup.keep does not keep are then removed.
       </p>
     </Action>
   );

@@ -19,7 +19,7 @@ import { failuresOf, type FailingRoute, type FailureStreak } from '../../traffic
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { isJustWritten } from './stuck-tasks.ts';
 import { serviceCondition } from '../../stacks/release/rules/current-condition.ts';
-import { LoginLabel, ProbeLabel } from '../../../common/pure/labels/labels.ts';
+import { LoginLabel } from '../../../common/pure/labels/labels.ts';
 import { routeLabel } from '../../../common/pure/routes/route-names.ts';
 import { routeTitle } from '../../../common/pure/routes/service-routes.ts';
 import {
@@ -95,7 +95,7 @@ function probeFinding({ release, service, probe: { route, path } }: FailedProbe)
     kind: 'route-failing',
     subject: serviceSubject(service),
     cause: `${routeTitle(route)} of service ${spec.name} has failed GET ${path} since the rollback in release ${release.number} of ${stackOf(spec)}`,
-    remedy: `look for the cause with "shoal stack logs ${stackOf(spec)}"; if that page need not work, set the label ${routeLabel(ProbeLabel.path, route)} to another path, or "off"`,
+    remedy: `look for the cause with "shoal stack logs ${stackOf(spec)}"; if that page need not work, set x-shoal.route.probe to another path, or "off"`,
     sinceMs: release.endedAtMs,
   };
 }

@@ -3,7 +3,6 @@ import type { Project } from '../../../proto/ports/stack-api.ts';
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
 import type { FileKind } from '../../../common/pure/docker/file-references.ts';
-import { RouteLabel } from '../../../common/pure/labels/labels.ts';
 import { renameRouteSecrets } from '../../../common/pure/routes/route-secret-name.ts';
 import {
   type UpdateSettings,
@@ -428,7 +427,7 @@ function adviceFor(
     return '. Publish another port, or none: other services need none';
   const published = Number(routedPort ?? fields['port']);
   const port = spec.endpoint?.ports.find(({ publishedPort }) => publishedPort === published);
-  return `. To share an HTTP port, publish none and set the labels ${RouteLabel.host}=NAME and ${RouteLabel.port}=${port?.targetPort}`;
+  return `. To share an HTTP port, publish none and set x-shoal.route to { host: NAME, port: ${port?.targetPort} }`;
 }
 
 /** Warns about unchanged services that do not run. Returns false if there is one: a release must then give the verdict. */

@@ -1,4 +1,3 @@
-import { ScaleLabel } from '../../../common/pure/labels/labels.ts';
 import { allowsCopies, commonMounts } from '../../volumes/rules/databases/writers.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './service.ts';
@@ -20,7 +19,7 @@ export function warnOfSleepers(draft: PlanDraft, services: readonly ServicePlan[
     );
     if (callers.length === 0) continue;
     const names = callers.map(({ name }) => name).join(', ');
-    const Message = `only its route wakes it: while it sleeps, connections to its name from ${names} fail. If they need it, set ${ScaleLabel.min} to 1`;
+    const Message = `only its route wakes it: while it sleeps, connections to its name from ${names} fail. If they need it, set x-shoal.scale.min to 1`;
     draft.warnings.push({ Service: sleeper.name, Message });
   }
 }

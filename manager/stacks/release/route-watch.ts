@@ -1,5 +1,4 @@
 // Gathers the evidence about the routes of a released stack. An update watches only its own route, and only its visitors.
-import { ProbeLabel } from '../../../common/pure/labels/labels.ts';
 import { shortList } from '../../../common/pure/text/phrases.ts';
 import {
   newProbedRoute,
@@ -43,9 +42,10 @@ import { noticeMs } from './rules/outage.ts';
 import { gatewayTimeout, statusBefore } from './rules/route-probes.ts';
 import { isMember, partsOf, serviceOfPart, servicesOfStack } from '../rules/stack.ts';
 import { routesOf, routeTitle } from '../../../common/pure/routes/service-routes.ts';
-import { routeLabel } from '../../../common/pure/routes/route-names.ts';
 import { commonHosts, formerRoute } from '../../specs/routes/routes.ts';
 import { isTurnedOff } from '../../specs/routes/forward-auth.ts';
+
+const probeAdvice = ' (x-shoal.route.probe sets another path, or "off")';
 
 interface Moment {
   readonly view: StoreView;
@@ -217,7 +217,7 @@ export class RouteWatch {
     const answer = !status
       ? `has not answered GET ${probe.path}`
       : `has answered GET ${probe.path} with status ${status} instead of ${before}`;
-    const cause = causeOf(route, answer) + probeAdvice(name);
+    const cause = causeOf(route, answer) + probeAdvice;
     if (status === undefined)
       return {
         kind: 'probe',
@@ -303,12 +303,8 @@ function ofHeldTask({ view, release, part, service }: Site): readonly Observatio
   const readiness = heldTask(view, service)?.readiness;
   if (readiness === undefined) return [];
   const { detail, route } = readiness;
-  const cause = `${part.spec.name} failed: ${detail} instead of ${statusBefore(release, part, route)}${probeAdvice(route)}`;
+  const cause = `${part.spec.name} failed: ${detail} instead of ${statusBefore(release, part, route)}${probeAdvice}`;
   return [{ latest: allFailed(fewRequests), cause, route }];
-}
-
-function probeAdvice(route: string): string {
-  return ` (the label ${routeLabel(ProbeLabel.path, route)} sets another path, or "off")`;
 }
 
 function causeOf({ part, changed, config }: Route, predicate: string): string {

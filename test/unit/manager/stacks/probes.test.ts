@@ -57,7 +57,7 @@ test.each([
   expect(await rig.release(site(status))).toMatchObject({
     State: 'rolled-back',
     Failure: {
-      Cause: `the route of web ${text} since the release changed app (the label shoal.http.probe sets another path, or "off")`,
+      Cause: `the route of web ${text} since the release changed app (x-shoal.route.probe sets another path, or "off")`,
     },
   });
 });
