@@ -20,7 +20,9 @@ export function projectNotes(
   const lines = notes.flatMap(({ line, digest }) => (digest && known.includes(digest) ? [] : line));
   const count = notes.length - lines.length;
   if (count > 0)
-    lines.push(`  ${counted(count, 'note')} as in the last release: see "shoal deploy --plan"`);
+    lines.push(
+      `  ${counted(count, 'note')} of the last deploy left out: see "shoal deploy --plan"`,
+    );
   return { lines, digests: notes.flatMap(({ digest }) => digest || []) };
 }
 

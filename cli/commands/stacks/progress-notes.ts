@@ -15,7 +15,7 @@ export function progressNotes(context: CommandContext): Note {
   return context.isBrief ? outcomeNotes(context) : stepNotes(context);
 }
 
-/** Prints that a service is ready or done, and any other state only once it has lasted. */
+/** Prints that a service is ready or done, and any other state only once it has lasted and has a reason. */
 function outcomeNotes(context: CommandContext): Note {
   const shown = new Set<string>();
   const quiet = new Map<string, { state: string; sinceMs: number }>();
@@ -24,7 +24,8 @@ function outcomeNotes(context: CommandContext): Note {
     const nowMs = context.clock.nowMs();
     if (quiet.get(Name)?.state !== state) quiet.set(Name, { state, sinceMs: nowMs });
     const isOutcome = (state === 'ready' || state === 'done') && !Message;
-    const isSlow = nowMs - (quiet.get(Name)?.sinceMs ?? 0) >= printEveryMs(context);
+    const isSlow =
+      Message !== '' && nowMs - (quiet.get(Name)?.sinceMs ?? 0) >= printEveryMs(context);
     const line = progressLine(progress);
     if (shown.has(line) || state === 'restored' || !(isOutcome || isSlow)) return;
     shown.add(line);

@@ -71,8 +71,8 @@ export function verdictText(
  * first, because the service's failure may quote a task's output, which must come last.
  */
 function causeAndNotes(failure: ReleaseStatus['Failure']): readonly string[] {
-  if (failure === undefined) return [];
-  const { Service = '', Cause } = failure;
+  if (!failure?.Service) return failure ? [failure.Cause] : [];
+  const { Service, Cause } = failure;
   const failed = `${RegExp.escape(Service)} (failed|is not ready)`;
   const at = Cause.search(`(?<=^|; )([^;]* interrupted it; )?${failed}`);
   return at > 0 ? [Cause.slice(at), Cause.slice(0, at - '; '.length)] : [Cause];

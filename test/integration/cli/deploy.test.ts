@@ -391,7 +391,7 @@ test('known notes are only counted, and only a terminal gets live lines and URLs
     })
     .answer('GET /shoal/routes', { json: [route('shop_web'), route('other_web')] });
   const piped = await deploy('    pull_policy: never\n    cpu_shares: 5\n');
-  expect(piped.out).toMatch(/pull_policy.*\s+1 note as in the last.*\n.*4.2 s\n$/);
+  expect(piped.out).toMatch(/pull_policy.*\s+1 note of the last deploy.*\n.*4.2 s\n$/);
   const verbose = await deploy('    pull_policy: never\n    cpu_shares: 5\n', '--verbose');
   expect(verbose.out).toContain('cpu_shares');
   const env = {
@@ -403,7 +403,7 @@ test('known notes are only counted, and only a terminal gets live lines and URLs
   const line = `${launcher} deploy shop -f ${daemon.folder}/compose.yaml`;
   const { stdout } = await runCommand(['script', '-qec', line, '/dev/null'], env);
   expect(stdout).toMatch(
-    /pull_policy.*\s+1 note as in the last[^]*4.2 s\s+http:..shop_web.test.\s*$/,
+    /pull_policy.*\s+1 note of the last deploy[^]*4.2 s\s+http:..shop_web.test.\s*$/,
   );
   expect(stdout).toContain('web: ready\u001b[K');
   expect(stdout).not.toContain('cpu_shares');

@@ -16,7 +16,7 @@ export function checkpointText(checkpoint: CheckpointSummary): string {
     return `no checkpoint${State === 'planned' ? ' is expected' : ''}: ${Reason}${rest}`;
   const title = `checkpoint of ${shortList(Volumes.map(({ Name }) => Name))}`;
   if (State !== 'kept')
-    return `${title} first${Required || checkpoint.Expected ? '' : ', but a node gave no estimate of time and room'}${rest}`;
+    return `a ${title} is taken first, so that the data can be rolled back${Required || checkpoint.Expected ? '' : ', but a node gave no estimate of time and room'}${rest}`;
   return `${title} taken: ${humanBytes(Size)}, paused for ${PauseSeconds.toFixed(1)} s${rest}`;
 }
 

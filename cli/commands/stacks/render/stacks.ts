@@ -101,9 +101,12 @@ function serviceText(stack: string, service: PlannedService): string {
   const { Action, Job, Changes, Node, SharesNodeWith, Downtime } = service;
   if (Action === 'remove')
     return `${['remove', ...Changes].join(' ')}${Downtime === 'none' ? '' : `; ${downtimes[Downtime]}`}; its volumes stay`;
+  // The image and the size of a new service belong together. Any other change may have commas itself.
+  const outline = Changes.slice(0, Action === 'create' ? 2 : 1);
   const restarts = !Job && Action !== 'create' && Action !== 'unchanged';
   return [
-    `${Action}${Job ? ' job' : ''}${Changes.length > 0 ? `: ${Changes.join(Action === 'create' ? ', ' : '; ')}` : ''}`,
+    `${Action}${Job ? ' job' : ''}${outline.length > 0 ? `: ${outline.join(', ')}` : ''}`,
+    ...Changes.slice(outline.length),
     rerunText(stack, service),
     Node ? `on ${Node}` : '',
     SharesNodeWith.length > 0 ? `shares a node with ${shortList(SharesNodeWith)}` : '',

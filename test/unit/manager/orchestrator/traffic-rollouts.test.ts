@@ -168,7 +168,9 @@ describe('an update', () => {
     const rig = await Rig.start(4, judged);
     await rig.roll('web:e30', { failureAction: UpdateFailureAction.updatePause, delayNs: 1e9 });
     rig.end();
-    expect(rig.lifecycle.message).toMatch(/^update paused because .* old tasks 0%, allowed .* 5%/);
+    expect(rig.lifecycle.message).toMatch(
+      /^update paused because .* 0% for the old tasks; 5% more/,
+    );
     expect(rig.running()).toContain('web web:e0');
   });
 

@@ -295,8 +295,18 @@ const refusal = (reason) => ({
 });
 
 test.each([
-  ['', 'auto', 'checkpoint of shop_data first\n', []],
-  [undefined, 'auto', 'checkpoint of shop_data first\n', []],
+  [
+    '',
+    'auto',
+    'a checkpoint of shop_data is taken first, so that the data can be rolled back\n',
+    [],
+  ],
+  [
+    undefined,
+    'auto',
+    'a checkpoint of shop_data is taken first, so that the data can be rolled back\n',
+    [],
+  ],
   ['no room', 'auto', 'no checkpoint is expected: node n1: no room\n', [refusal('no room')]],
   ['no room', 'required', 'no checkpoint is expected', [refusal('no room')]],
   ['no room', 'off', 'no checkpoint: it is turned off', []],
@@ -506,7 +516,7 @@ test('the plan names what is left out', async () => {
     mount('/run/x.sock', 'bind'),
   ];
   expect(renderPlan(await rig.plan(app(2, { volumes: mounts }), mode()))).toContain(
-    '  checkpoint of shop_data first; left out: common (shared with another stack), old (external), /srv/x (host path)\n',
+    '  a checkpoint of shop_data is taken first, so that the data can be rolled back; left out: common (shared with another stack), old (external), /srv/x (host path)\n',
   );
 });
 

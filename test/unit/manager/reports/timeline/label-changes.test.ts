@@ -40,7 +40,7 @@ test('a plan names routes and the keys of the Compose file', async () => {
 test("a new service's line has its routes or its schedule", async () => {
   const report = { 'x-shoal': { cron: { schedule: '@daily' } } };
   const text = renderPlan(await new ReleasesRig().plan({ ...project([admin]), report }));
-  expect(text).toContain('replicas 1, the route shop.example.com/admin, with a login\n');
+  expect(text).toContain('replicas 1; the route shop.example.com/admin, with a login\n');
   expect(text).toMatch(/create job: image \S+, schedule "@daily"\n/);
 });
 
