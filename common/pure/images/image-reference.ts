@@ -72,3 +72,8 @@ export function repositoryOf(reference: string): string {
     '',
   );
 }
+
+/** For display: shortens an image's digest to twelve digits, as Docker shows ids. */
+export function withShortDigest(image: string): string {
+  return image.replace(/(@\w+:\w{12})\w+/, '$1');
+}

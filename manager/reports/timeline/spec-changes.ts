@@ -1,5 +1,6 @@
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
 import { CronLabel, filesLabel } from '../../../common/pure/labels/labels.ts';
+import { withShortDigest } from '../../../common/pure/images/image-reference.ts';
 import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import {
@@ -115,7 +116,7 @@ function imageChange(before: ServiceSpec, after: ServiceSpec): readonly string[]
   const images = [before, after].map(imageOf);
   const [old, now] = images.map((image) => image.replace(/@.*/, ''));
   if (old !== now) return valueChange('image', old, now);
-  const [was, is] = images.map((image) => image.replace(/(@\w+:\w{12})\w+/, '$1'));
+  const [was, is] = images.map(withShortDigest);
   return valueChange('image', was, is);
 }
 

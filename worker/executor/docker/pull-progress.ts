@@ -1,3 +1,4 @@
+import { withShortDigest } from '../../../common/pure/images/image-reference.ts';
 import type { PullProgress } from '../../../common/ports/engine-api.ts';
 
 /** Shortest time between two progress messages. */
@@ -19,9 +20,9 @@ export class PullProgressText {
   #text: string;
 
   constructor(image: string, nowMs: number) {
-    this.#image = image;
+    this.#image = withShortDigest(image);
     this.#nextMs = nowMs + pullProgressMs;
-    this.#text = `pulling image ${image}`;
+    this.#text = `pulling image ${this.#image}`;
   }
 
   /** The latest progress message, which a task that joins the pull later starts with. */

@@ -46,3 +46,8 @@ it('counts no more layers than the limit', () => {
   text.take(line('x'), 1000);
   expect(text.text).toContain(`of ${maxPullProgressLayers}.0 MB`);
 });
+
+it('a pinned image is named with a short digest', () => {
+  const { text } = new PullProgressText(`web:1@sha256:${'a'.repeat(64)}`, 0);
+  expect(text).toBe('pulling image web:1@sha256:aaaaaaaaaaaa');
+});
