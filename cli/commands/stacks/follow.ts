@@ -23,7 +23,7 @@ const routesLine = "all services are up; waiting until the stack's routes serve 
 const unchangedLine =
   'the release waits for unchanged services too: fix what "shoal status" names, or it fails at its timeout, which can undo its changes';
 /** The status of a task that says no more than the release's cause. */
-const plainStatus = /^(started|finished|failed)?(: )?(task: non-zero exit \(\d+\))?$/;
+const plainStatus = /^(started|finished|failed|shutdown)?(: )?(task: non-zero exit \(\d+\))?$/;
 const redrawMs = 1000;
 const activitiesMax = 8;
 const statusRoute = 'GET /shoal/stacks/:name/releases/:number';
@@ -180,7 +180,7 @@ export function awaitEnd(
     if (screen === undefined) for (const line of activities) sayOnce(line);
     if (status.Checkpoint?.State === 'skipped') sayOnce(checkpointText(status.Checkpoint));
     for (const text of status.Unsaved ?? []) sayOnce(`Warning: ${text}`);
-    const changed = status.Services.filter(({ Changed, State }) => Changed || State === 'failed');
+    const changed = shownServices(status);
     if (screen === undefined) for (const one of changed) noteProgress(one);
     noteUnchanged(status);
     await noteOutages(status, signal);
@@ -206,6 +206,13 @@ export function awaitEnd(
   const advice = (): string =>
     `release ${number} of ${name} continues in the cluster: ${followAdvice(name)}`;
   return waitFor(context, { observe, advice, pollMs }, signal);
+}
+
+/** A rollback runs no job, so `done` would be about an earlier run. */
+function shownServices({ Services, RollbackTo }: ReleaseStatus): ReleaseStatus['Services'] {
+  return Services.filter(
+    ({ Changed, State }) => State === 'failed' || (Changed && !(RollbackTo && State === 'done')),
+  );
 }
 
 function phaseOf({ State, Awaits, Checkpoint }: ReleaseStatus): Phase {

@@ -233,3 +233,10 @@ test('the verdict of a failure has the cause first, and JSON has all of it', asy
   const [json] = await printed(status, { json: true }, { Checkpoint });
   expect(JSON.parse(json).Message).toBe(`release 2 of shop was rolled back: ${Cause}`);
 });
+
+test('a rollback does not say that a job is done', async () => {
+  const Services = [{ Name: 'migrate', Changed: true, State: 'done', Message: '' }];
+  expect(await printed(() => ({ State: 'succeeded', RollbackTo: 1, Services }))).toEqual([
+    'release 2 of shop succeeded in 0.0 s',
+  ]);
+});
