@@ -219,7 +219,7 @@ test.each([
   while (live('web')[0].delayMs < minuteMs) {
     const [task] = live('web');
     report({ state: TaskState.rejected, error });
-    rig.run(task.delayMs + 100);
+    rig.run(task.delayMs);
   }
   report({ state: TaskState.ready });
   rig.run(delayMs - 2000);
