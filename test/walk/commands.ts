@@ -43,5 +43,5 @@ export function resultOf(command: Command | undefined): (typeof results)[number]
 export function isRefusedForNow({ code, text }: Outcome): boolean {
   const passing =
     /^(?:Error response.*connection (?:to the engine broke|was lost)|no manager answers|cannot take a checkpoint.* is being moved)/m;
-  return code === 1 && passing.test(text) && !/^\w+: (?:waiting|starting)/m.test(text);
+  return code === 1 && passing.test(text) && !/^release \d+ of/m.test(text);
 }

@@ -35,9 +35,15 @@ export async function specsOf(cluster: WalkCluster, stack: string): Promise<stri
     .join('\n');
 }
 
-/** The line in which a command reports the end of a release, or no text. */
+/**
+ * The line in which a command reports the end of a release, or no text.
+ * The note below it on a database that stays moves before the cause, where a schedule's verdict has it.
+ */
 export function verdictOf({ text }: Outcome): string {
-  return /^release \d+ of \S+ (?:succeeded|was rolled|failed|could not).*/m.exec(text)?.[0] ?? '';
+  const [, line = '', below = ''] =
+    /^(release \d+ of \S+ (?:succeeded|was rolled|failed|could not).*)([^]*)/m.exec(text) ?? [];
+  const [note] = /^(?:.*; )?\w+ stays on .*/m.exec(below) ?? [];
+  return note ? line.replace(': ', () => `: ${note}; `) : line;
 }
 
 /** True if the verdict names the setting that a singleton lacks. */
@@ -70,7 +76,7 @@ export async function judgeVerdict(
   if (defect !== undefined) cluster.reached('a bad version failed');
   // The figures of the traffic may name nodes too.
   const [text] = withoutHiddenData(verdict.replace(keptDatabase, '')).split(
-    /; \d+ requests? served/,
+    /; old and new tasks together: /,
   );
   const facts = {
     text,
