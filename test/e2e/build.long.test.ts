@@ -152,7 +152,7 @@ test('an operator cannot build on a node', async () => {
 
 test('a small change sends a few kilobytes to the manager and to the worker', async () => {
   const before = await fs.readFile(worker.node.logPath, 'utf8');
-  const result = await deploy();
+  const result = await deploy({}, '--verbose');
   outputOf(result);
   expect(result.stderr).toMatch(/sent [\d.]+KiB from/);
   expect(await inApp('cat', '/app/link')).toBe('two');

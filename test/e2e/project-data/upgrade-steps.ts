@@ -16,7 +16,7 @@ export function upgradeSteps(cluster: Cluster, release: Release): void {
     await cluster.swarm.settled();
     // The deploy only records that the file opens the databases' ports on purpose.
     const plan = await cluster.must('shoal deploy', 'books');
-    expect(plan).not.toMatch(/^\s*[~+-] (?!.*shoal\.ports\.address)/m);
+    expect(plan).not.toMatch(/^\s*[~+-] (?!.*ports changed)/m);
     await expect.poll(() => cluster.problems(), patience).toEqual([]);
     expect(await containers()).toEqual(before);
   });

@@ -83,7 +83,8 @@ function slowDatabaseStep(cluster: Cluster): void {
         healthcheck: check(connect('127.0.0.1')),
       });
       const worker = { image, depends_on: { app: { condition: 'service_healthy' } } };
-      const { code, stdout } = await deploy(cluster, 'slow', { services: { db, app, worker } });
+      const services = { db, app, worker };
+      const { code, stdout } = await deploy(cluster, 'slow', { services }, '--verbose');
       expect({ code, stdout }).toMatchObject({ code: 0 });
       expect(stdout).toContain('it is tried again while db may still be starting');
       expect(await cluster.containers('slow_worker')).toHaveLength(1);

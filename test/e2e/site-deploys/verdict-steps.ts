@@ -78,7 +78,7 @@ export function backendStep(cluster: Cluster): void {
     const release = (port: number) => {
       const db = { image: `${cluster.registry}/site`, command: `gunicorn -b :${port} app:app` };
       const front = web(cluster, 'back', { environment: { DATABASE: 'db' } });
-      return deploy(cluster, 'back', { services: { db, web: front } });
+      return deploy(cluster, 'back', { services: { db, web: front } }, '--verbose');
     };
     expect(await release(8000)).toMatchObject({ code: 0 });
     await using _visitor = new Visitor(cluster, 'back');

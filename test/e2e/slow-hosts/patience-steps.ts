@@ -205,7 +205,7 @@ function startSteps(cluster: SlowCluster): void {
     const more = { volumes: ['data:/data'], deploy: routed('git') };
     await stack.deploy({ git: service(serve, more) });
     const git = service(`busybox httpd -p 2222; sleep 80; ${serve}`, more);
-    expect(await stack.deploy({ git })).toMatchObject({
+    expect(await stack.deploy({ git }, ' --verbose')).toMatchObject({
       code: 0,
       text: expect.stringContaining('listens on port 2222'),
     });

@@ -18,7 +18,7 @@ export function pauseSteps(cluster: Cluster): void {
     await cluster.must('shoal deploy --yes', 'checked');
     const { host, id } = await cluster.container('checked_db');
     for (let round = 1; round <= 2; round += 1) {
-      const line = `ROUND=${round} shoal deploy --checkpoint --yes 2>&1`;
+      const line = `ROUND=${round} shoal deploy --checkpoint --yes --verbose 2>&1`;
       expect(await cluster.must(line, 'checked')).toContain('paused for');
       const { stdout } = await host.dockerOfEngine('inspect', '-f{{.State.Status}}', id);
       expect(stdout.trim()).toBe('running');

@@ -19,9 +19,11 @@ const app = {
   image: '${REGISTRY}/market:stable',
   environment: { PGHOST: 'db', PGUSER: 'postgres' },
 };
+/** The image only claims its major version. By this name it converts its files itself, so no release upgrades them. */
+const database = 'postgres:autoupgrade';
 const services = {
   db: {
-    image: '${REGISTRY}/postgres:latest',
+    image: `\${REGISTRY}/${database}`,
     restart: 'always',
     volumes: [`data:${postgresData}`],
     healthcheck: { test: 'pg_isready', interval: '1s', start_period: '90s' },
@@ -69,7 +71,7 @@ class Market {
   }
 
   publishDatabase(major: number): Promise<void> {
-    return this.#publish('postgres:latest', (socket, name) =>
+    return this.#publish(database, (socket, name) =>
       loadPostgresImage(socket, name, [`ENV PG_MAJOR=${major}`]),
     );
   }

@@ -109,7 +109,7 @@ export function redisVersionSteps(cluster: Cluster): void {
     await write({
       build: { dockerfile_inline: 'FROM ${REGISTRY}/redis:8\nENV REDIS_VERSION=8.8.0' },
     });
-    const output = await project.run('shoal deploy --yes', 1).finally(write);
+    const output = await project.run('shoal deploy --yes --verbose', 1).finally(write);
     expect(output).toContain('redis changes from Redis 8.6 to Redis 8.8');
     expect(output).not.toContain('pushing');
   });

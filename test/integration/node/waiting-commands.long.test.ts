@@ -118,7 +118,7 @@ test.each([
     says: '1 of 1 task moved',
   },
   {
-    line: 'deploy shop -f DIR/compose.yaml --yes',
+    line: 'deploy shop -f DIR/compose.yaml --yes --verbose',
     waits: /^app: /m,
     says: 'release 1 of shop succeeded',
   },
