@@ -72,12 +72,12 @@ export async function withVersionQuestions(
   if (plan.Errors.length > 0) return planned;
   const record = [...dataRecord(view, plan.Stack), ...foreignRecords(view, plan.Stack)];
   const leaving = planned.services.flatMap((one) => (one.action === 'remove' ? one.spec.name : []));
-  const [source] = copy?.sources ?? [];
+  const [source = ''] = copy?.sources ?? [];
   const returned: string[] = [];
   const changes = planned.services.flatMap((service): Change | [] => {
     const spec = service.spec.oneOff ? serverOfOneOff(plan.Stack, service) : service.spec;
     if (!spec || !service.restarts) return [];
-    const copied = copy && source && copiedData(view, source, copy.unfilled, spec);
+    const copied = copiedData(view, copy, spec);
     const data = copied || databaseData(view, record, spec, leaving);
     if (!data || (service.spec.oneOff && data.mount.isOfImage)) return [];
     if (returning.some(({ name }) => name === data.mount.volume)) {

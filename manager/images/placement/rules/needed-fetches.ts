@@ -33,6 +33,7 @@ import { volumeRow } from '../../../volumes/rules/users.ts';
 import { archiveNeeds } from '../../pushed/rules/archive-needs.ts';
 import { entriesFor } from '../../../stacks/data/rules/data-record.ts';
 import { hashesOf } from '../../../volumes/rules/file-trees.ts';
+import { copiedData } from '../../../stacks/postgres-upgrade/rules/upgrades.ts';
 
 /** The needs of each service of a release that has not taken its first step. One that only adds services stops nothing, and needs only the images that may change which data a service gets. */
 export function needsOfRelease(
@@ -43,7 +44,7 @@ export function needsOfRelease(
   const hasBegun = Boolean(release.data?.phase) || parts.some(({ step }) => step !== undefined);
   if (release.state !== ReleaseState.releaseRunning || hasBegun) return [];
   const onlyAdds = parts.every(({ before }) => before === undefined);
-  const record = view.row(Table.stacks, parts[0]?.spec.stack ?? '')?.memory.data?.mounts ?? [];
+  const { data: record, copy } = view.row(Table.stacks, parts[0]?.spec.stack ?? '')?.memory ?? {};
   return parts.filter(isMember).flatMap((part) => {
     const { service: spec, action } = part.spec;
     if (spec === undefined || action === PartAction.partUnchanged) return [];
@@ -51,7 +52,7 @@ export function needsOfRelease(
     if (service !== undefined && isSameVersion(service.current.spec, spec)) return [];
     const tasks = service === undefined ? [] : view.tasksOfService(service.id);
     const replaced = tasks.filter((task) => isLive(task) && isPlaced(task));
-    const [data] = entriesFor(record, spec);
+    const [data = copiedData(view, copy, spec)?.mount] = entriesFor(record?.mounts ?? [], spec);
     const formerImage = service ? imageOf(service.current.spec) : data?.image;
     const archives =
       formerImage === imageOf(spec) ? [] : archiveNeeds(view, { release, parts, spec });

@@ -11,6 +11,7 @@ import {
   type DatabaseUpgrade,
   type DataMount,
   type Release,
+  type StackCopy,
 } from '../../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../../proto/gen/specs.ts';
 import { imageOf } from '../../../images/rules/image-fetch.ts';
@@ -33,7 +34,6 @@ import {
   type DatabaseData,
   type KnownImages,
 } from '../../data/rules/database-changes.ts';
-import { copyOf } from '../../rules/stack-copy.ts';
 import { predecessorsOf, partsOf, stackOf } from '../../rules/stack.ts';
 
 const earlierPoint = '/var/lib/postgresql/data';
@@ -87,22 +87,20 @@ export function majorOf(version: string): number {
   return Number(/\d+/.exec(version)?.[0]);
 }
 
-/**
- * The data that a service of `--data-from` gets from its namesake. Its `volume` is that of the source.
- * @param origins the source of each of the copy's volumes
- */
+/** The data that a service of `--data-from` gets from its namesake. Its `volume` is that of the source. */
 export function copiedData(
   view: StoreView,
-  source: string,
-  origins: ReadonlyMap<string, string>,
+  copy: Pick<StackCopy, 'sources' | 'unfilled'> | undefined,
   spec: ServiceSpec,
 ): DatabaseData | undefined {
+  const [source] = copy?.sources ?? [];
+  if (!copy?.unfilled.size || source === undefined) return undefined;
   const namesake = source + spec.name.slice(stackOf(spec).length);
   const isDatabase = ({ service, target, pgdata, server }: DataMount): boolean =>
     service === namesake &&
     (server || databaseAtPath(target, [`PGDATA=${pgdata}`])) === 'PostgreSQL';
   const mount = dataRecord(view, source).find(isDatabase);
-  const [place] = origins.entries().find(([, from]) => from === mount?.volume) ?? [];
+  const [place] = copy.unfilled.entries().find(([, from]) => from === mount?.volume) ?? [];
   if (mount === undefined || place === undefined) return undefined;
   const pgdata = pgdataIn(spec.task?.container?.env);
   return { database: 'PostgreSQL', spec, pgdata, mount: { ...mount, place } };
@@ -116,13 +114,14 @@ export function upgradeOfPart(
   part: PartRow,
 ): DatabaseUpgrade | undefined {
   const { service: spec, serviceId, name } = part.spec;
-  const source = copyOf(view, stack.id)?.sources[0];
+  const { copy } = stack.memory;
   const isAccepted = stack.releases.answers.includes(`major/${name}`) && !release.isScheduled;
-  if (!spec || release.data || (!isAccepted && source === undefined)) return undefined;
+  if (!spec || release.data || (!isAccepted && copy === undefined)) return undefined;
   const leaving = predecessorsOf(partsOf(view, release), part).flatMap(
     ({ before }) => before?.name ?? [],
   );
-  const copied = source && copiedData(view, source, filledBy(view, release, spec), spec);
+  const copied =
+    copy && copiedData(view, { ...copy, unfilled: filledBy(view, release, spec) }, spec);
   const record = [...(stack.memory.data?.mounts ?? []), ...foreignRecords(view, stack.id)];
   const own = isAccepted && databaseData(view, record, spec, leaving);
   const data = copied || own;
