@@ -28,7 +28,9 @@ export function verdictOf(
   const { State, Failure, Checkpoint, DataAdvice, SiteFailure } = status;
   const release = `release ${status.Number} of ${stack}`;
   const [cause, ...notes] = causeAndNotes(Failure);
-  if (State === 'rolled-back' && !changedNothing(cause)) notes.push(dataLine);
+  // The manager gives no advice about a kept checkpoint if the data is still as it was.
+  const isUntouched = changedNothing(cause) || (Checkpoint?.State === 'kept' && DataAdvice === '');
+  if (State === 'rolled-back' && !isUntouched) notes.push(dataLine);
   // The advice says how to bring back a volume that has moved since.
   const isUndoable = Checkpoint?.State === 'kept' || Checkpoint?.State === 'incomplete';
   if (Failure && isUndoable && DataAdvice) notes.push(DataAdvice);

@@ -103,16 +103,16 @@ function restoring(scope: Scope, way: DatabaseReturn): Draft {
     );
     return { ...draft, reads, ops };
   }
-  const replacedId = upgradeIn(scope.release, way.serviceId)?.keepAs;
+  const replacedId = upgradeIn(scope.release, way.serviceId)?.keepAs ?? '';
   const ops = rows.flatMap((row) =>
     beginOperation([row], {
       id: way.copyId,
       kind: VolumeOperationKind.operationRestore,
       startedAtMs: nowMs,
       toNodeId: row.home.nodeId,
-      ...(replacedId
-        ? { replacedId }
-        : { source: newCheckpointCopy({ id: way.copyId, name: row.id }) }),
+      replacedId,
+      // Even an empty source marks the restore as the release's own, which takes no turn and loses nothing.
+      source: newCheckpointCopy(replacedId ? {} : { id: way.copyId, name: row.id }),
       missedRuns: row.home.missedRuns,
     }),
   );

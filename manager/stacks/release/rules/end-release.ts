@@ -22,7 +22,10 @@ export function endRelease(
     (state === ReleaseState.releaseFailed && !release.failure?.isRemoval);
   if (staysInPlace || !release.checkpoint) return ended;
   // The checkpoint records how far a release got before its rollback or removal, because its parts are not kept.
-  const written = partsOf(view, release).flatMap(({ step, spec }) => (step && spec.service) ?? []);
+  const undone = release.upgrades.flatMap((one) => (one.swappedAtMs === 0 ? one.serviceId : []));
+  const written = partsOf(view, release)
+    .filter(({ spec }) => !undone.includes(spec.serviceId))
+    .flatMap(({ step, spec }) => (step && spec.service) ?? []);
   const ranNoJob = !written.some((spec) => isJobSpec(spec) && !isScheduled(spec));
   const checkpoint = { ...release.checkpoint, ranNoJob, changedNothing: written.length === 0 };
   return { ...ended, checkpoint };
