@@ -15,7 +15,7 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { isGrouped } from '../volumes/rules/groups/groups.ts';
-import { isExclusive } from '../volumes/rules/mounts.ts';
+import { isExclusive, stopsFirst } from '../volumes/rules/mounts.ts';
 import { hasImageVolumes } from '../volumes/rules/slots.ts';
 import { isLeftBehind } from '../standby/rules/fenced.ts';
 import { nodeLoss } from './course.ts';
@@ -38,7 +38,7 @@ function whyNoExtraTask(view: StoreView, service: ServiceRow): string | undefine
   if (spec.task?.restart?.condition === RestartCondition.restartNone)
     return 'restart condition is none';
   if (hasImageVolumes(view, spec)) return 'a volume of its image';
-  if (spec.update?.order === UpdateOrder.startFirst && !isExclusive(spec)) return undefined;
+  if (spec.update?.order === UpdateOrder.startFirst && !stopsFirst(view, spec)) return undefined;
   return firstMountOf(spec) ?? ((replicasOf(service) ?? 0) > 1 ? undefined : 'single replica');
 }
 

@@ -2028,6 +2028,8 @@ export interface VolumeSettings {
   readonly firstSlot: number;
   /** The `shoal.volumes*` and `shoal.backup.*` labels that are in effect. One that an older release stored is not, until it changes. */
   readonly labels: ReadonlyMap<string, string>;
+  /** A release has chosen start-first, which therefore holds only while the volumes have no database. Never set below level 8. */
+  readonly isOrderDerived: boolean;
   /** The user has chosen the policy. Set only where `shoal deploy` could have chosen the same one. */
   readonly isDeclared: boolean;
   /** The `shoal.standby` labels that are in effect: bytes in decimal, by the volume's name. */
@@ -2042,6 +2044,7 @@ export function newVolumeSettings(fields: Partial<VolumeSettings> = {}): VolumeS
     defaultPolicy: fields.defaultPolicy ?? VolumePolicy.volumesPerNode,
     firstSlot: fields.firstSlot ?? 0,
     labels: fields.labels ?? noEntries,
+    isOrderDerived: fields.isOrderDerived ?? false,
     isDeclared: fields.isDeclared ?? false,
     standbys: fields.standbys ?? noEntries,
   };
@@ -2064,18 +2067,20 @@ export function writeVolumeSettings(writer: Writer, value: VolumeSettings): void
   if (value.defaultPolicy !== VolumePolicy.volumesPerNode) writer.int32(8, value.defaultPolicy, 'VolumeSettings.defaultPolicy');
   if (value.firstSlot !== 0) writer.uint64(16, value.firstSlot, 'VolumeSettings.firstSlot');
   writer.stringMap(26, value.labels);
+  if (value.isOrderDerived) writer.bool(600, value.isOrderDerived);
   if (value.isDeclared) writer.bool(1040, value.isDeclared);
   writer.stringMap(2602, value.standbys);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeSettingsFields: readonly number[] = [1, 2, 3, 130, 325];
+const volumeSettingsFields: readonly number[] = [1, 2, 3, 75, 130, 325];
 
 export function readVolumeSettings(reader: Reader): VolumeSettings {
   const value: Draft<VolumeSettings> = {
     defaultPolicy: VolumePolicy.volumesPerNode,
     firstSlot: 0,
     labels: noEntries,
+    isOrderDerived: false,
     isDeclared: false,
     standbys: noEntries,
   };
@@ -2091,6 +2096,9 @@ export function readVolumeSettings(reader: Reader): VolumeSettings {
         break;
       case 26:
         value.labels = reader.stringEntry('labels', value.labels);
+        break;
+      case 600:
+        value.isOrderDerived = reader.bool('isOrderDerived');
         break;
       case 1040:
         value.isDeclared = reader.bool('isDeclared');

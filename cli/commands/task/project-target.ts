@@ -4,7 +4,7 @@ import { objectName } from '../../compose/translate/names.ts';
 import { type ChangeArgs, findOwnStack } from '../compose/deployed.ts';
 import { getStack } from '../compose/find-stack.ts';
 import { reachFolderCluster } from '../compose/project-cluster.ts';
-import type { CommandContext } from '../context.ts';
+import { CliError, type CommandContext } from '../context.ts';
 import { unlessForbidden } from '../env/stored.ts';
 
 /** In the folder of the project `shop`, turns `db` or `db.2` into `shop_db` or `shop_db.2`. Any other target stays as it is. */
@@ -24,7 +24,10 @@ export async function projectTarget(
   // A project that needs its stored variables does not load here, but its stack knows the services.
   if (!loadCompose({}, host).project?.names.has(service) && !(await isDeployed())) return target;
   await reachFolderCluster(context, { host, isChange: true }, signal);
-  if (!(await isDeployed())) return target;
+  if (!(await isDeployed()))
+    throw new CliError(
+      `the service ${service} of the project ${name} is not deployed: run "shoal compose up -d ${service}", or leave this folder to reach another service named ${service}`,
+    );
   const whole = objectName(`${name}_${service}`) + target.slice(service.length);
   await findOwnStack(context, { options: {}, host, disk, remedy: `write ${whole}` }, signal);
   return whole;

@@ -109,7 +109,8 @@ export const microseconds: Shape = {
 /** Permission bits. Text is octal, with or without a leading zero, unless it starts with `0x` or `0b`. */
 export const fileMode: Shape = {
   scalar: (value) => {
-    const mode = typeof value === 'string' ? integerValue(value.replace(/^(?=[1-9])/, '0')) : value;
+    const mode =
+      typeof value === 'string' ? integerValue(value.replace(/^(?=[1-9]|$)/, '0')) : value;
     return typeof mode === 'bigint' && mode >= 0n
       ? Number(mode)
       : refuse('it must be an octal mode such as 0440');

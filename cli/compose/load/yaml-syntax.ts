@@ -21,7 +21,7 @@ export interface ParsedYaml {
 }
 
 /** Sees each token and its depth before any recursion does, and throws to end the parsing. */
-type TokenCheck = (token: string, depth: number) => void;
+type TokenCheck = (token: string, depth: number, isRepair?: boolean) => void;
 
 /** Scalars stay text, and merge keys and aliases unresolved. */
 export function parseLeniently(text: string, check: TokenCheck): ParsedYaml {
@@ -33,7 +33,7 @@ export function parseLeniently(text: string, check: TokenCheck): ParsedYaml {
     const repaired = repairs.find((candidate) => candidate !== undefined);
     if (repaired === undefined || spent > repairCharactersMax) return original;
     current = repaired;
-    parsed = parse(current, check);
+    parsed = parse(current, (token, depth) => check(token, depth, true));
   }
   return parsed;
 }

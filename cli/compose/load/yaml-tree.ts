@@ -30,8 +30,9 @@ const tooDeep = `it is nested more than ${depthMax} levels deep`;
 
 /** Parses the documents of a YAML file and expands aliases and merge keys. Undefined after an error of syntax. */
 export function parseYaml(text: string, file: string, problems: Problems): Tree[] | undefined {
-  const check = (token: string, depth: number): void => {
+  const check = (token: string, depth: number, isRepair = false): void => {
     if (depth > depthMax) refuse(tooDeep);
+    if (isRepair) return;
     // A line `KEY: VALUE` has three tokens, and five of white space and the lexer's marks.
     problems.count('text', { file }, textSize(token));
     problems.count('parse', { file }, /^[^\s\p{Cc}#]/u.test(token) ? 0.5 : 0.08);

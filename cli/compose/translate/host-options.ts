@@ -59,10 +59,8 @@ export function translatePrivileges({ service, place, facts }: ServiceScope): Js
     const [name = '', value = ''] = option.split(/[:=](.*)/s);
     const [part = '', partValue = ''] = value.split(/:(.*)/s);
     const field = Object.hasOwn(selinuxFields, part) ? selinuxFields[part] : undefined;
-    // The engine reads these as false. Deployed specs have true, and a change would replace their tasks.
-    if (name === 'no-new-privileges' && /^(?:0|f|F|False|FALSE)$/.test(value))
-      here.changed('it is on: write "no-new-privileges=false" to turn it off');
-    if (name === 'no-new-privileges') privileges['NoNewPrivileges'] = value !== 'false';
+    if (name === 'no-new-privileges')
+      privileges['NoNewPrivileges'] = !/^(?:0|f|F|false|False|FALSE)$/.test(value);
     else if (name === 'seccomp' && value === 'unconfined') privileges['Seccomp'] = { Mode: value };
     else if (name === 'seccomp' && value === 'builtin') privileges['Seccomp'] = { Mode: 'default' };
     else if (name === 'seccomp') {

@@ -10,8 +10,13 @@ import type {
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { newServiceSpec, type ServiceSpec, UpdateFailureAction } from '../../../proto/gen/specs.ts';
 import { privilegesOf, type Privilege } from '../../specs/services/privileged.ts';
-import { guardedShare } from './operator-shares.ts';
-import { borrowedVolume, guardedVolumes, localNetworkIds, volumesOf } from './operator-volumes.ts';
+import { guardedShare } from '../../specs/services/operator-shares.ts';
+import {
+  borrowedVolume,
+  guardedVolumes,
+  type Surroundings,
+  volumesOf,
+} from '../../specs/services/operator-volumes.ts';
 import { requireRole, roleRefusal, type Caller } from './require-role.ts';
 
 interface Call {
@@ -32,10 +37,11 @@ export async function authorizeSpec(
   if (call.caller.role === 'admin') return spec;
   const volumes = volumesOf(spec).map(({ source }) => source);
   const found = [...privilegesOf(spec)];
-  const borrowed = await borrowedVolume(api, call.context, volumes);
+  const around = await surroundingsOf(api, call.context);
+  const borrowed = borrowedVolume(around, volumes);
   if (borrowed !== undefined) found.push({ key: 'volumes', what: borrowed });
   // Any service that is linked with a privileged one would only repeat the refusal.
-  const shared = found.length === 0 ? await guardedShare(api, call.context, spec) : undefined;
+  const shared = found.length === 0 ? guardedShare(around, spec) : undefined;
   if (shared !== undefined) found.push(shared);
   const networks = [];
   for (const attachment of spec.task?.networks ?? []) {
@@ -49,6 +55,19 @@ export async function authorizeSpec(
   }
   refuse(call, found);
   return spec.task === undefined ? spec : { ...spec, task: { ...spec.task, networks } };
+}
+
+async function surroundingsOf(api: ClusterApi, context: RequestContext): Promise<Surroundings> {
+  const whole = { ...context, scope: undefined };
+  const services = [...(await api.listServices(whole, new Map(), false))];
+  const nodes = [...(await api.listNodes(whole, new Map()))];
+  const local = (await api.listNetworks(whole)).filter(({ spec }) => !isOverlay(spec));
+  return {
+    services,
+    nodes,
+    local: new Set(local.map(({ meta }) => meta.id)),
+    scope: context.scope,
+  };
 }
 
 /** For a stack token, the manager refuses a missing network and a foreign one alike, and it must not learn the id of the latter. */
@@ -120,7 +139,7 @@ export async function authorizeRun(api: ClusterApi, call: Call, ref: string): Pr
 export async function authorizeRemoval(api: ClusterApi, call: Call, ref: string): Promise<string> {
   if (call.caller.role === 'admin') return ref;
   const service = await api.getService(call.context, ref);
-  const [volume] = guardedVolumes(service, await localNetworkIds(api, call.context));
+  const [volume] = guardedVolumes(service, (await surroundingsOf(api, call.context)).local);
   if (volume !== undefined)
     requireRole(call.caller, 'admin', `removing a privileged service with the volume ${volume}`);
   return service.meta.id;
@@ -129,7 +148,7 @@ export async function authorizeRemoval(api: ClusterApi, call: Call, ref: string)
 /** Checks that the caller may put files into a volume, as a service that mounts it could. @throws ShoalError `permissionDenied` */
 export async function authorizeSeed(api: ClusterApi, call: Call, volume: string): Promise<void> {
   if (call.caller.role === 'admin') return;
-  const borrowed = await borrowedVolume(api, call.context, [volume]);
+  const borrowed = borrowedVolume(await surroundingsOf(api, call.context), [volume]);
   if (borrowed !== undefined) requireRole(call.caller, 'admin', `filling ${borrowed}`);
 }
 

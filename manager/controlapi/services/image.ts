@@ -12,6 +12,10 @@ import { isGranted, type StackScope } from '../../../common/pure/access/stack-sc
 import { storedSpecs } from '../../stacks/plan/rules/owners.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
 import { servicesOfStack, stackOf } from '../../stacks/rules/stack.ts';
+import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
+import { guardedShare } from '../../specs/services/operator-shares.ts';
+import { borrowedVolume, volumesOf } from '../../specs/services/operator-volumes.ts';
+import { previousRevision } from '../../specs/services/previous-revision.ts';
 import { isOpenToOperators } from '../../specs/services/privileged.ts';
 
 export function isPushed(spec: ServiceSpec): boolean {
@@ -70,15 +74,28 @@ function ownVersion(view: StoreView, tag: string, user: ImageUser): ImageVersion
   return versions.find((one) => own.includes(one) || isUnrecorded(one));
 }
 
+/** True if an operator may choose the image of a stack's service, because `authorizeSpec` would let it run that spec. */
+export function takesOperatorImage(view: StoreView, spec: ServiceSpec): boolean {
+  if (!isOpenToOperators(view, spec)) return false;
+  const services = view
+    .services()
+    .map((row) => ({ spec: row.current.spec, previousSpec: previousRevision(row)?.spec }));
+  const local = new Set(view.networks().flatMap((one) => (isOverlay(one.spec) ? [] : one.id)));
+  const around = { services, nodes: view.nodes(), local };
+  const volumes = volumesOf(spec).map(({ source }) => source);
+  return (borrowedVolume(around, volumes) ?? guardedShare(around, spec)) === undefined;
+}
+
 /**
- * Keeps a stack token from choosing the code of a privileged service by pushing its tag first. A digest is the admin's own choice.
+ * Keeps an operator from choosing the code of a privileged service by pushing its tag first. A digest is the admin's own choice.
  * @param spec as it is to be stored
  * @throws ShoalError `invalidSpec`
  */
 export function checkImageTrusted(view: StoreView, asked: ServiceSpec, spec: ServiceSpec): void {
   const { image = '' } = asked.task?.container ?? {};
-  if (!isPushed(spec) || digestOf(image) !== '' || isOpenToOperators(view, spec)) return;
+  if (!isPushed(spec) || digestOf(image) !== '') return;
   if (pushedVersion(view, spec.task?.container?.image ?? '') !== undefined) return;
+  if (takesOperatorImage(view, spec)) return;
   throw new ShoalError(
     'invalidSpec',
     `an operator or a stack token has pushed ${canonicalTag(image)}, so a privileged service does not run it: deploy with --build, or run "shoal push ${image}"`,

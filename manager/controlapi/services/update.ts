@@ -8,6 +8,7 @@ import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { requestedRollback, silentStatus } from '../../orchestrator/update/update-status.ts';
 import { withOwnGuards } from '../../specs/routes/kept-guards.ts';
 import { previousRevision } from '../../specs/services/previous-revision.ts';
+import { isSameUnforced } from '../../store/earlier-spec.ts';
 import { deleteFacetOp, putOp, readOf, type FacetKey } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { putJob, readJob } from '../../orchestrator/job/runs.ts';
@@ -64,7 +65,7 @@ function rollbackOp(row: ServiceRow, keepsCount: boolean): Op {
 
 /**
  * Returns the operations that clear or hide the last update's status when the service gets the spec
- * `wanted`.
+ * `wanted`. A forced retry of an unfinished update keeps the version that a rollback restores.
  */
 export function statusOps(row: ServiceRow, wanted: ServiceSpec): readonly Op[] {
   const job = jobAfterDeploy(wanted, row);
@@ -72,8 +73,11 @@ export function statusOps(row: ServiceRow, wanted: ServiceSpec): readonly Op[] {
   if (row.lifecycle === undefined) return [];
   const isSameWork = equalBytes(workOf(row.current.spec), workOf(wanted));
   if (isSameWork && isInProgress(row.lifecycle)) return [];
-  if (!isSameWork || row.lifecycle.completedAtMs === 0) return [deleteFacetOp(lifecycleOf(row))];
-  return [putOp(lifecycleOf(row), { kind: 'serviceLifecycle', value: silentStatus(row) })];
+  const { completedAtMs, rollbackVersion } = row.lifecycle;
+  const isRetry = !isSameWork && completedAtMs === 0 && isSameUnforced(row.current.spec, wanted);
+  if (!isRetry && (!isSameWork || completedAtMs === 0)) return [deleteFacetOp(lifecycleOf(row))];
+  const value = { ...silentStatus(row), ...(isRetry && { rollbackVersion }) };
+  return [putOp(lifecycleOf(row), { kind: 'serviceLifecycle', value })];
 }
 
 /** Encodes the parts of a service spec that affect its tasks. */

@@ -33,7 +33,11 @@ export function withVolumeSettings(
     ? defaultPolicyOf(labelled)
     : (current?.volumes?.defaultPolicy ?? VolumePolicy.volumesPerNode);
   const firstSlot = row === undefined ? 1 : firstSlotIn(view, row);
-  const spec = { ...given, volumes: newVolumeSettings({ labels, defaultPolicy, firstSlot }) };
+  // Only the plan of a release passes settings.
+  const wasDerived = (given.volumes ?? current?.volumes)?.isOrderDerived === true;
+  const isOrderDerived = wasDerived && labels.get(policyLabel) === 'shared';
+  const volumes = newVolumeSettings({ labels, defaultPolicy, firstSlot, isOrderDerived });
+  const spec = { ...given, volumes };
   checkVolumeLabels(spec);
   return spec;
 }

@@ -4,7 +4,7 @@ import { digestOf, canonicalTag } from '../../../common/pure/images/image-refere
 import { isInScope } from '../../../common/pure/access/stack-scope.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { checkStackName, servicesOfStack } from '../../stacks/rules/stack.ts';
-import { isOpenToOperators } from '../../specs/services/privileged.ts';
+import { takesOperatorImage } from '../../controlapi/services/image.ts';
 import type { StoreView } from '../../store/view.ts';
 import { usesForeign } from '../../access/stack-tokens/references.ts';
 import { earlierImage } from './earlier-image.ts';
@@ -26,7 +26,7 @@ export function pushedFor(
   const privileged = servicesOfStack(view, stack).find(
     ({ current: { spec } }) =>
       canonicalTag(spec.task?.container?.image ?? '') === tag &&
-      (!isOpenToOperators(view, spec) || (scope && usesForeign(view, scope, spec))),
+      (!takesOperatorImage(view, spec) || (scope && usesForeign(view, scope, spec))),
   );
   if (privileged === undefined) return { stack, isConfined: true };
   throw new ShoalError(

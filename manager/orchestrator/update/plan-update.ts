@@ -156,7 +156,10 @@ function begin(
  * same task spec (as after a paused update); then it is the version that the old tasks run.
  */
 function rollbackVersionOf(service: ServiceRow, due: readonly SlotProgress[]): number {
-  const { current, previous } = service;
+  const { current, previous, lifecycle } = service;
+  // A forced retry has inherited the version.
+  if (lifecycle?.completedAtMs === 0 && lifecycle.rollbackVersion > 0)
+    return lifecycle.rollbackVersion;
   const before = previous?.version ?? 0;
   if (previous?.spec.task !== current.spec.task) return before;
   const versions = due.map(

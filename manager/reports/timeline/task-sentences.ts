@@ -170,6 +170,8 @@ export function reportFacts(history: History, record: TimelineRecord): readonly 
 }
 
 function restartSentence(task: TaskRow): Sentence | undefined {
+  if (awaitsRestart(task) && task.errorCode === 'reboot')
+    return { code: 'task-stopped', text: plain.stopped };
   const text = restartText(task);
   return text === undefined ? undefined : { code: 'task-restart', text };
 }

@@ -19,6 +19,8 @@ export const unbuiltId: string = `sha256:${'0'.repeat(64)}`;
 
 type Doubt = Exclude<ImageAnswer, { kind: 'found' }>;
 
+type Deployer = ImageUser & { readonly isAdmin: boolean };
+
 export interface ImageChoice {
   /** The service's spec with the image that it is to run. */
   readonly spec: ServiceSpec;
@@ -32,7 +34,7 @@ export interface ImageChoice {
 export async function chooseImages(
   view: StoreView,
   lookUp: (spec: ServiceSpec, isPull: boolean) => Promise<ImageAnswer>,
-  { stack, scope, project }: ImageUser & { readonly project: Project },
+  { stack, scope, isAdmin, project }: Deployer & { readonly project: Project },
 ): Promise<ReadonlyMap<string, ImageChoice>> {
   const pending = new Map([...project.pendingImages].map(([tag, id]) => [canonicalTag(tag), id]));
   const built = new Map(
@@ -42,7 +44,7 @@ export async function chooseImages(
     const row = serviceNamed(view, service.spec.name);
     const current = row && stackOf(row.current.spec) === stack ? row.current.spec : undefined;
     const spec = withLoginOf(current, service.spec);
-    const user = { ...service, spec, stack, scope };
+    const user = { ...service, spec, stack, scope, isAdmin };
     const known = builtChoice(view, user, built) ?? knownChoice(view, user, current, pending);
     if (known !== undefined) return known;
     const left = current || service.pull ? undefined : leftImage(view, stack, spec);
@@ -125,10 +127,10 @@ function leftUnpinned(doubt: Doubt): Doubt {
 /** Two deploys at once push the same tags, so a release names the ids of its own images. */
 function builtChoice(
   view: StoreView,
-  user: ProjectService & ImageUser,
+  user: ProjectService & Deployer,
   built: ReadonlyMap<string, string>,
 ): ImageChoice | undefined {
-  const { spec, scope } = user;
+  const { spec, isAdmin } = user;
   const tag =
     isImageReference(imageOf(spec)) && digestOf(imageOf(spec)) === ''
       ? canonicalTag(imageOf(spec))
@@ -136,8 +138,8 @@ function builtChoice(
   const id = built.get(tag);
   if (!id) return undefined;
   const version = pushedVersion(view, `${tag}@${id}`, user);
-  // A digest counts as the admin's own choice, so a stack token's image must pass admission by its tag.
-  if (version && (scope !== undefined || !version.isConfined))
+  // A digest counts as the admin's own choice, so an operator's image must pass admission by its tag.
+  if (version && (!isAdmin || !version.isConfined))
     return { spec: withImage(spec, `${tag}@${id}`, []) };
   if (pushedVersion(view, tag, user)?.imageId === id) return undefined;
   const message = `another push has replaced the image ${tag} meanwhile: repeat the command`;
@@ -147,7 +149,7 @@ function builtChoice(
 /** The choice that needs no registry, if there is one. Admission pins a pushed tag, and refuses a malformed one. */
 function knownChoice(
   view: StoreView,
-  { spec, pull, stack, scope, isBuilt }: ProjectService & ImageUser,
+  { spec, pull, stack, scope, isAdmin, isBuilt }: ProjectService & Deployer,
   current: ServiceSpec | undefined,
   pending: ReadonlyMap<string, string>,
 ): ImageChoice | undefined {
@@ -156,7 +158,7 @@ function knownChoice(
   const pushed = pushedVersion(view, image, { stack, scope, isBuilt });
   const pendingId = pending.get(canonicalTag(image));
   // An admin's push of the same image lifts its confinement.
-  const isLifted = scope === undefined && pushed?.isConfined === true;
+  const isLifted = isAdmin && pushed?.isConfined === true;
   if (pendingId !== undefined && (pendingId !== pushed?.imageId || isLifted)) {
     return pendingChoice(spec, current, { pendingId, pushed });
   }

@@ -1,6 +1,6 @@
 // Computes the plan of a release. Nothing here writes to the store.
 import type { Project } from '../../../proto/ports/stack-api.ts';
-import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
+import { attempt, isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import { forLastRelease } from '../../../common/pure/cluster/last-release.ts';
 import type { FileKind } from '../../../common/pure/docker/file-references.ts';
 import { renameRouteSecrets } from '../../../common/pure/routes/route-secret-name.ts';
@@ -19,6 +19,7 @@ import { trySchedule, type TrialOutcome } from './rules/trial.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { checkImageTrusted } from '../../controlapi/services/image.ts';
 import { errorText, type PlanDraft } from './draft.ts';
 import { Handovers } from './handovers.ts';
 import { inDependencyOrder } from './order.ts';
@@ -406,7 +407,19 @@ function planMembers(
     const ServiceLabel = typeof label === 'string' ? label : undefined;
     context.draft.errors.push({ Service: service.name, Message, Label, ServiceLabel });
   }
+  for (const service of wanted) recheckImage(context, service, planned.get(service.name));
   return wanted.flatMap(({ name }) => planned.get(name) ?? []);
+}
+
+/** A privileged service that was planned later may share this service's volumes or namespaces. */
+function recheckImage(
+  { draft, admission }: PlanContext,
+  asked: WantedService,
+  plan?: ServicePlan,
+): void {
+  if (!plan || admission.role !== 'admin' || asked.pendingImage !== undefined) return;
+  const error = attempt(() => checkImageTrusted(draft.view, asked.spec, plan.spec));
+  if (isShoalError(error)) draft.errors.push({ Service: asked.name, Message: errorText(error) });
 }
 
 /** What to do about a published port or a route that is taken. */

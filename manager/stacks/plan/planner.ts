@@ -100,7 +100,7 @@ export class Planner {
     given: Project,
   ): Promise<Planned> {
     const { view } = staging.proposer;
-    const { scope } = caller.context;
+    const { role, scope } = caller.context;
     const nodes = nodesOf(this.#parts, caller.context);
     const refused = await refusedProject(nodes, caller, stack, given);
     if (refused !== undefined) return refused;
@@ -111,6 +111,7 @@ export class Planner {
     const images = await chooseImages(view, clusterLookup(nodes, lookups, caller), {
       stack,
       scope,
+      isAdmin: role === 'admin',
       project: withPulls(view, project),
     });
     const goalOf = (context: PlanContext): Goal => {

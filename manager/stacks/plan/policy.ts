@@ -2,7 +2,12 @@
 import { databaseOfImage } from '../../../common/pure/volumes/databases.ts';
 import { labelWord } from '../../../common/pure/labels/labels.ts';
 import type { ProjectService } from '../../../proto/ports/stack-api.ts';
-import { UpdateOrder, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import {
+  newVolumeSettings,
+  UpdateOrder,
+  VolumePolicy,
+  type ServiceSpec,
+} from '../../../proto/gen/specs.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
@@ -16,6 +21,7 @@ import {
   isShipped,
   replicasAtMost,
 } from '../../volumes/rules/databases/writers.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../../controlapi/services/service.ts';
 
@@ -43,6 +49,7 @@ export function withSharedCopies(
 /** True if nothing but volumes without a database keeps a new task from starting beside the old one. */
 function mayOverlap(view: StoreView, { spec, volumeFacts }: ProjectService): boolean {
   if (volumeFacts?.decideOrder !== true || spec.mode?.mode?.kind !== 'replicated') return false;
+  if (!hasFeature(view, 'plannedRestarts')) return false;
   const stored = serviceNamed(view, spec.name)?.current.spec ?? spec;
   const hasDatabase =
     volumeFacts.databases.size > 0 ||
@@ -60,11 +67,12 @@ export function mayShare(view: StoreView, wanted: ProjectService): boolean {
 export function withSharedOrder(view: StoreView, wanted: ProjectService): ProjectService {
   const { spec, volumeFacts } = wanted;
   const isShared = volumeFacts?.isDeclared && labelWord(spec.labels, policyLabel) === 'shared';
-  if (!isShared || !mayOverlap(view, wanted)) return wanted;
-  const [update, rollback] = [spec.update, spec.rollback].map(
-    (config) => config && { ...config, order: UpdateOrder.startFirst },
+  if (!isShared) return wanted;
+  const volumes = newVolumeSettings({ isOrderDerived: mayOverlap(view, wanted) });
+  const [update, rollback] = [spec.update, spec.rollback].map((config) =>
+    config && volumes.isOrderDerived ? { ...config, order: UpdateOrder.startFirst } : config,
   );
-  return { ...wanted, spec: { ...spec, update, rollback } };
+  return { ...wanted, spec: { ...spec, update, rollback, volumes } };
 }
 
 function sharesCopiesByDefault(spec: ServiceSpec): boolean {

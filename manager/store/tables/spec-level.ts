@@ -11,5 +11,9 @@ export function specLevel(spec: ServiceSpec): number {
   const passwordTls = [spec.route, ...spec.moreRoutes].some(
     (route) => route?.guards !== undefined && route.guards.unnamedTls !== UnnamedTls.tlsNamed,
   );
-  return Math.max(portsLevel(spec.endpoint ?? { ports: [] }), levelNeeded({ passwordTls }));
+  const plannedRestarts = spec.volumes?.isOrderDerived === true;
+  return Math.max(
+    portsLevel(spec.endpoint ?? { ports: [] }),
+    levelNeeded({ passwordTls, plannedRestarts }),
+  );
 }

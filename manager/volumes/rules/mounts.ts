@@ -8,6 +8,7 @@ import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { borrowedMounts, borrowsVolumes } from './borrowed.ts';
+import { copiesOf } from './copies.ts';
 import { cleanPath, homedPaths, labelledPolicy, policyOf } from './policy.ts';
 import { firstKeptSlot, hasImageVolumes, imageVolumesOfSlot, imageVolumesOfTask } from './slots.ts';
 
@@ -140,6 +141,9 @@ export function mayHaveHomes(view: StoreView, spec: ServiceSpec | undefined): bo
 
 /** True when a slot's old task must have ended before its new one starts. */
 export function stopsFirst(view: StoreView, spec: ServiceSpec): boolean {
+  const hasDatabase = ({ name, isReadOnly }: LocalMount): boolean =>
+    !isReadOnly && copiesOf(view, name).some(({ copy }) => copy.database !== '');
+  if (spec.volumes?.isOrderDerived && localMountsOf(spec).some(hasDatabase)) return true;
   return isExclusive(spec) || hasImageVolumes(view, spec);
 }
 

@@ -28,11 +28,16 @@ test.each([
   ['db', { text: 'services: { db: { image: "${STORED:?}" } }' }, 'shop_db'],
   ['blog_db', {}, 'blog_db'],
   ['blog_db', { status: 403 }, 'blog_db'],
-  ['idle', {}, 'idle'],
-  ['db', { status: 404 }, 'db'],
   ['db', { text: '' }, 'db'],
 ])('%s with %j means %s', async (target, setting, expected) => {
   expect(await resolve(target, setting)).toBe(expected);
+});
+
+test.each([
+  ['idle', {}],
+  ['db', { status: 404 }],
+])('%s with %j is refused, because another service may have that name', async (target, setting) => {
+  await expect(resolve(target, setting)).rejects.toThrow(/is not deployed.*leave this folder/);
 });
 
 test('a stack of the same name from another project is refused', async () => {

@@ -138,7 +138,8 @@ test.each<[string, string[]]>([
   ['ports: [%]', ['"127.0.0.1:81:80"', '{ host_ip: 127.0.0.1, published: 81, target: 80 }']],
   ['ports: [%]', ['80', '"80/tcp"', '"0:80"', '{ target: 80 }', '{ target: 80, published: "" }']],
   ['security_opt: ["no-new-privileges%"]', ['', ':true', '=true', '=1', '=True']],
-  ['security_opt: ["no-new-privileges%"]', [':false', '=false']],
+  ['security_opt: ["no-new-privileges%"]', [':false', '=false', '=0', '=f', '=False', ':FALSE']],
+  ['secrets: [{ source: key, mode: % }]', ['0', '""']],
   ['security_opt: [%]', ['"label:disable"', 'label=disable']],
   [
     '%',
@@ -192,11 +193,12 @@ test.each([
   expect(deploy(keys, rest).findings).toEqual([`refused ${key}`]);
 });
 
-test('no-new-privileges=0 keeps the spec that it has always had, and the plan says so', () => {
-  expect(deploy('security_opt: [no-new-privileges=0]')).toEqual({
-    ...deploy('security_opt: [no-new-privileges]'),
-    findings: ['changed services.web.security_opt.0'],
-  });
+test('the repairs of under-indented lines do not count towards the limit', () => {
+  const keys = Array.from({ length: 550 }, (_, index) => `  key${index}: value`);
+  const lists = (indent) =>
+    Array.from({ length: 50 }, (_, index) => `  list${index}: [\n${indent}a]`);
+  const file = (indent) => ['x-data:', ...keys, ...lists(indent)].join('\n');
+  expect(deploy('', file('  '))).toEqual(deploy('', file('    ')));
 });
 
 test("use_service_name_alias: false takes only the service's name from the network", () => {

@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { BuildControl } from '../../../../manager/images/pushed/build-control.ts';
+import { pushedFor } from '../../../../manager/images/pushed/push-rights.ts';
 import { pushChange } from '../../../../manager/images/pushed/pushed-image.ts';
 import { pushedVersion } from '../../../../manager/controlapi/services/image.ts';
 import { JsonFields } from '../../../../common/pure/text/json-fields.ts';
@@ -162,6 +163,14 @@ describe('a tag that two deploys of one stack push at once', () => {
     });
   });
 
+  test("gives an operator's release its own image", async () => {
+    push(1, { isConfined: true });
+    push(2, { isConfined: true });
+    rig.caller.context = operator;
+    await rig.deploy({ web: {} }, own(1));
+    expect(rig.named('web').current.spec.task.container.image).toBe(`${Tag}@${idOf(1)}`);
+  });
+
   test("is refused if that image is gone, or is a stack token's that an admin names", async () => {
     push(1, { isConfined: true });
     push(2, { isConfined: true });
@@ -220,5 +229,30 @@ describe('a tag that two stacks build', () => {
     await expect(runs(built({ cap_add: ['SYS_ADMIN'] }))).rejects.toThrow(
       'a stack token has pushed',
     );
+  });
+});
+
+const mounting = { volumes: [{ type: 'volume', source: 'v', target: '/data' }] };
+
+describe.each([
+  ["a privileged service's volume", { web: mounting, root: { ...mounting, privileged: true } }, []],
+  ['a volume that maps a host path', { web: mounting }, ['shop_v']],
+  ['a privileged sidecar', { web: {}, root: { pid: 'service:web', privileged: true } }, []],
+])("an operator's image for a service with %s", (_, services, hostPathVolumes) => {
+  const more = { volumes: { v: { name: 'shop_v' } } };
+  beforeEach(() => {
+    rig.nodeDescription('n2', { volumes: newVolumeInventory({ hostPathVolumes }) });
+  });
+
+  test('cannot be pushed', async () => {
+    await rig.deploy(services, more);
+    expect(() => pushedFor(rig.view, operator, { stack: 'shop', tag: Tag })).toThrow('admin role');
+  });
+
+  test("is refused in an admin's deploy, if it was pushed first", async () => {
+    push(1, { isConfined: true });
+    expect((await rig.plan(services, more)).Errors).toMatchObject([
+      { Service: 'web', Message: expect.stringContaining(`has pushed ${Tag}`) },
+    ]);
   });
 });

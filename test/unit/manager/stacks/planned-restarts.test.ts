@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 
 import { endpointFeed } from '../../../../manager/agents/dispatcher/endpoint-feed.ts';
 import { endpointSetOf } from '../../../../manager/agents/dispatcher/endpoint-set.ts';
+import { settingsOf } from '../../../../manager/orchestrator/update/update-config.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { putOperation } from '../../../../manager/volumes/rules/changes.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
@@ -100,6 +101,34 @@ describe('requests', () => {
     expect(seen.slice(0, 2)).toEqual(['served', '503']);
     expect(seen).not.toContain('held');
   });
+});
+
+test.for([
+  ['that a release has derived ends', {}, UpdateOrder.stopFirst],
+  ["of the user's stays", { update_config: { order: 'start-first' } }, UpdateOrder.startFirst],
+])('a start-first %s once a database is found', async ([, deploy, expected]) => {
+  const shared = { 'x-shoal': { route, volumes: 'shared' } };
+  const { rig } = await deployed(shared);
+  await rig.deploy(site({ ...shared, ...changed, deploy }), more);
+  const order = () => settingsOf(rig.view, rig.named('web').current.spec, undefined).order;
+  expect(order()).toBe(UpdateOrder.startFirst);
+  const copies = [
+    objects.newVolumeCopy({ name: 'data', database: 'SQLite', databaseFile: 'app.db' }),
+  ];
+  rig.nodeDescription(liveTask(rig).nodeId, { volumes: objects.newVolumeInventory({ copies }) });
+  const {
+    id,
+    current: { version, spec },
+  } = rig.named('web');
+  const task = { ...spec.task, forceUpdate: spec.task.forceUpdate + 1 };
+  await rig.api.updateService(
+    rig.caller.context,
+    id,
+    version,
+    { ...spec, task, volumes: undefined },
+    {},
+  );
+  expect(order()).toBe(expected);
 });
 
 describe('the plan', () => {

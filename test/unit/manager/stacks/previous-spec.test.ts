@@ -100,6 +100,26 @@ test('a rollback undoes a restart whose update has paused', async () => {
   expect([rig.state, await rig.previous()]).toEqual([['web:2', 'started'], 'web:1']);
 });
 
+test.each([
+  ['an update that has paused', 'web:crash', 'web:2'],
+  ['a spec that had worked', 'web:3', 'web:3'],
+])(
+  'a rollback after failed restarts of %s restores the last working spec',
+  async (_, image, good) => {
+    const rig = await new Rig().release(1, 2);
+    const { meta, spec } = await rig.api.getService(context, 'shop_web');
+    const task = { ...spec.task, container: { ...spec.task.container, image } };
+    await rig.api.updateService(context, meta.id, meta.version, { ...spec, task }, {});
+    rig.run(60_000);
+    rig.crashes = () => true;
+    for (let retry = 0; retry < 2; retry += 1) {
+      await rig.do('force');
+      expect(rig.named('web').lifecycle.updateState).toBe(UpdateState.paused);
+      expect(await rig.previous()).toBe(good);
+    }
+  },
+);
+
 test('the rollback of a deploy that has started a stopped service leaves it running', async () => {
   const rig = await new Rig().release(1);
   await rig.do('stop');

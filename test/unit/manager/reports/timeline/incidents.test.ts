@@ -9,11 +9,21 @@ import {
   incidentsMax,
   surplusIncidents,
 } from '../../../../../manager/reports/timeline/incident-bounds.ts';
-import { IncidentKind, newTaskPlacement } from '../../../../../proto/gen/objects.ts';
+import {
+  IncidentKind,
+  newTaskPlacement,
+  newTaskRestart,
+  newTaskStatus,
+  RestartPhase,
+  TaskState,
+} from '../../../../../proto/gen/objects.ts';
+import { reportFacts } from '../../../../../manager/reports/timeline/task-sentences.ts';
+import { History } from '../../../../../manager/reports/timeline/history.ts';
 import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 import { IncidentsRig } from '../../../../lib/manager/incidents-rig.ts';
 import { problem } from '../../../../lib/manager/notify-rig.ts';
+import { putValue } from '../../../../lib/manager/store-fixture.ts';
 
 const crash = { kind: IncidentKind.incidentCrash, exitCode: 1, cause: 'non-zero exit (1)' };
 const kill = { kind: IncidentKind.incidentKill, exitCode: 137, isAtLimit: true };
@@ -55,6 +65,25 @@ test("a late report has its true time, whatever the node's clock says, and count
   const scope = { stacks: ['shop'], grants: [] };
   const own = rig.entries({ scope }, viewFor(rig.view, { scope }));
   expect(own.map(({ Service }) => Service)).toEqual(['web', 'web']);
+});
+
+test('a stop is no wait for a restart', () => {
+  const rig = new IncidentsRig();
+  const value = newTaskStatus({
+    state: TaskState.running,
+    error: 'stopped on request',
+    errorCode: 'reboot',
+    restart: newTaskRestart({ phase: RestartPhase.restartWaiting }),
+  });
+  const placement = newTaskPlacement({ nodeId: 'n1', placedAtMs: 1 });
+  rig.fixture.task('stopped', { serviceId: 'web', placement });
+  const revision = rig.fixture.change({
+    ops: [putValue('stopped', { kind: 'taskStatus', value })],
+  });
+  const record = { line: { revision }, rows: [{ id: 'stopped' }] };
+  expect(reportFacts(new History(rig.view, []), record)).toMatchObject([
+    { code: 'task-stopped', text: 'was stopped' },
+  ]);
 });
 
 test('a loop keeps its first three crashes, and counts the others by the hour', async () => {

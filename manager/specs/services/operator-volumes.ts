@@ -1,33 +1,40 @@
-import { isOverlay } from '../../../common/pure/net/network-kinds.ts';
-import type { ClusterApi, RequestContext, ServiceView } from '../../../proto/ports/cluster-api.ts';
+import type { NodeStatus } from '../../../proto/gen/objects.ts';
 import { type Mount, MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { isPrivilegedMount, privilegedSetting } from '../../specs/services/privileged.ts';
-import { isInScope } from '../../../common/pure/access/stack-scope.ts';
+import { isPrivilegedMount, privilegedSetting } from './privileged.ts';
+import { isInScope, type StackScope } from '../../../common/pure/access/stack-scope.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+
+type StoredSpecs = Readonly<{ spec: ServiceSpec; previousSpec?: ServiceSpec | undefined }>;
+
+/** The parts of the whole cluster that decide which volumes and namespaces an operator may reach. */
+export interface Surroundings {
+  readonly services: readonly StoredSpecs[];
+  readonly nodes: readonly { readonly status: NodeStatus }[];
+  /** The ids of the networks that are no overlay, such as `host`. */
+  readonly local: ReadonlySet<string>;
+  readonly scope?: StackScope | undefined;
+}
 
 /**
  * Names a volume among `wanted` that belongs to a privileged service, or that maps a host path on some node. Undefined if there is none.
  * The nodes' reports may lag, so the task's node checks for a host path again.
  */
-export async function borrowedVolume(
-  api: ClusterApi,
-  context: RequestContext,
+export function borrowedVolume(
+  { services, nodes, local, scope }: Surroundings,
   wanted: readonly string[],
-): Promise<string | undefined> {
+): string | undefined {
   if (wanted.length === 0) return undefined;
-  const whole = { ...context, scope: undefined };
-  const local = await localNetworkIds(api, context);
-  for (const other of await api.listServices(whole, new Map(), false)) {
+  for (const other of services) {
     const shared = guardedVolumes(other, local).find((name) =>
       wanted.some((own) => mayMatch(own, name)),
     );
     if (shared === undefined) continue;
-    if (!isInScope(context.scope, other.spec.labels.get(stackNamespaceLabel)))
+    if (!isInScope(scope, other.spec.labels.get(stackNamespaceLabel)))
       return 'a volume that only an admin may mount';
     return `the volume ${shared} of the privileged service ${other.spec.name}`;
   }
-  for (const { meta, status } of await api.listNodes(whole, new Map())) {
-    const { hostname = meta.id, volumes } = status.description ?? {};
+  for (const { status } of nodes) {
+    const { hostname, volumes } = status.description ?? {};
     const mapped = volumes?.hostPathVolumes.find((name) => wanted.includes(name));
     if (mapped !== undefined) return `the volume ${mapped}, which maps a host path on ${hostname},`;
   }
@@ -37,10 +44,9 @@ export async function borrowedVolume(
 /**
  * The volumes of a service that no operator may mount. A volume of a privileged service may map a host path, or hold code that the service
  * runs. A volume keeps its options after an update has dropped them.
- * @param local from `localNetworkIds`
  */
 export function guardedVolumes(
-  { spec, previousSpec }: ServiceView,
+  { spec, previousSpec }: StoredSpecs,
   local: ReadonlySet<string>,
 ): readonly string[] {
   const isPrivileged = (): boolean =>
@@ -51,15 +57,6 @@ export function guardedVolumes(
     ...(current.length > 0 && isPrivileged() ? current : []),
     ...volumesOf(previousSpec).filter(isPrivilegedMount),
   ].map(({ source }) => source);
-}
-
-/** The ids of the networks that are no overlay, such as `host`. */
-export async function localNetworkIds(
-  api: ClusterApi,
-  context: RequestContext,
-): Promise<ReadonlySet<string>> {
-  const networks = await api.listNetworks({ ...context, scope: undefined });
-  return new Set(networks.filter(({ spec }) => !isOverlay(spec)).map(({ meta }) => meta.id));
 }
 
 export function volumesOf(spec: ServiceSpec | undefined): readonly Mount[] {
