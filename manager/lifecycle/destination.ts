@@ -13,7 +13,7 @@ import type { StoreView } from '../store/view.ts';
 import { setHome } from '../volumes/rules/changes.ts';
 import { copyOn, homeName } from '../volumes/rules/copies.ts';
 import { homeRefusal } from '../volumes/rules/databases/extra-replicas.ts';
-import { gateOf, homedRows, volumeHoldOf } from '../volumes/rules/gate.ts';
+import { gateOf, homedRows, volumeHoldOf, type VolumeHold } from '../volumes/rules/gate.ts';
 import { groupNodeOf } from '../volumes/rules/groups/group-node.ts';
 import { isGrouped } from '../volumes/rules/groups/groups.ts';
 import { holdText } from '../volumes/rules/holds.ts';
@@ -91,6 +91,10 @@ export function refusalAt(view: StoreView, task: TaskRow, node: NodeRow): Refusa
 export function dataHoldOf(view: StoreView, task: TaskRow): string | undefined {
   const hold = volumeHoldOf(view, task);
   return hold && holdText(hold);
+}
+
+export function dataHoldKindOf(view: StoreView, task: TaskRow): VolumeHold['kind'] | undefined {
+  return volumeHoldOf(view, task)?.kind;
 }
 
 /** False when none of `tasks`, which have one spec, needs `destinationOf`. */

@@ -47,7 +47,8 @@ async function upgrade(world: World, victim, phase: ReturnPhase, DEFECT = '') {
   const stack = () => world.leader?.daemon?.manager?.view.row(Table.stacks, 'shop');
   const until = async (holds: () => unknown, stepMs = 2) => {
     for (let left = 300_000; left > 0 && !holds(); left -= stepMs) await world.sleep(stepMs);
-    expect(holds()).toBeTruthy();
+    const { failure, returns } = stack()?.releases.history.at(-1) ?? {};
+    expect(holds(), JSON.stringify({ failure, returns })).toBeTruthy();
   };
   const untilPhase = (wanted) => until(() => activeRelease(stack())?.returns[0]?.phase === wanted);
   const versions = new Map();

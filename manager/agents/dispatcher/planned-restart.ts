@@ -1,6 +1,7 @@
 // Tells a restart that Shoal has planned from a crash and from a stop. During a planned restart, the proxies hold a route's requests.
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { dataHoldKindOf } from '../../lifecycle/destination.ts';
 import { slotsOf } from '../../orchestrator/slot/slot.ts';
 import { wouldFit } from '../../scheduler/has-room.ts';
 import { isRebooting } from '../../specs/nodes/reboot.ts';
@@ -14,7 +15,6 @@ import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { volumeHoldOf } from '../../volumes/rules/gate.ts';
 
 /**
  * True from the change set that stops a task on purpose until its successor runs, fails or cannot be placed. That change set also
@@ -69,8 +69,8 @@ function isStoppedOnPurpose(view: StoreView, task: TaskRow): boolean {
 
 function mayStart(view: StoreView, service: ServiceRow, task: TaskRow): boolean {
   if (isPlaced(task)) return !isOnLostNode(view, task) && !isRebooting(view.node(task.nodeId));
-  const hold = volumeHoldOf(view, task);
-  if (hold !== undefined) return hold.kind === 'transient';
+  const hold = dataHoldKindOf(view, task);
+  if (hold !== undefined) return hold === 'transient';
   if (taskCode(task, view) !== 'no-node') return true;
   // The scheduler may have given that reason while the old task still had its port or its memory.
   return view

@@ -65,10 +65,15 @@ function stepBack(scope: Scope, way: DatabaseReturn): Draft | undefined {
     return replacing(scope, way, isSafe ? ReturnPhase.returnStopping : undefined);
   }
   const rows = volumes.flatMap(({ name }) => volumeRow(view, name) ?? []);
+  const isLate = nowMs >= deadlineOf(view, release, [], nowMs).atMs();
+  const isLost = rows.some((row) => nodeIs(homeNode(view, row), 'down'));
+  // The node may only be rebooting, and taking an upgrade back needs no more than a rename.
+  const awaitsNode = isLost && !isLate && upgradeIn(release, way.serviceId) !== undefined;
   if (phase === ReturnPhase.returnRestoring) {
     const operation = rows.find((row) => row.operation?.id === copyId)?.operation;
     if (operation && operation.state <= VolumeOperationState.operationStopping) return undefined;
     const isDone = operation?.state === VolumeOperationState.operationDone;
+    if (!isDone && awaitsNode) return replacing(scope, way, ReturnPhase.returnStopping);
     const text = isDone
       ? 'is back on its old version, with all that it had written'
       : `could not get the files of its old version back (${operation?.error || 'the restore was given up'})`;
@@ -80,10 +85,7 @@ function stepBack(scope: Scope, way: DatabaseReturn): Draft | undefined {
     const told = { ...scope, release: after };
     return replacing(told, way, isDone ? ReturnPhase.returnDone : undefined);
   }
-  const isLate = nowMs >= deadlineOf(view, release, [], nowMs).atMs();
-  const isLost = rows.some((row) => nodeIs(homeNode(view, row), 'down'));
-  // The node may only be rebooting, and taking an upgrade back needs no more than a rename.
-  if (isLost && !isLate && upgradeIn(release, way.serviceId)) return undefined;
+  if (awaitsNode) return undefined;
   if (newTasksOf(view, release, way).filter(isPlaced).every(isTerminal))
     return restoring(scope, way);
   return isLate || isLost ? replacing(scope, way, undefined) : undefined;
