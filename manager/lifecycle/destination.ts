@@ -14,7 +14,6 @@ import { setHome } from '../volumes/rules/changes.ts';
 import { copyOn, homeName } from '../volumes/rules/copies.ts';
 import { homeRefusal } from '../volumes/rules/databases/extra-replicas.ts';
 import { gateOf, homedRows, volumeHoldOf } from '../volumes/rules/gate.ts';
-import type { VolumeHold } from '../volumes/rules/volume-hold.ts';
 import { groupNodeOf } from '../volumes/rules/groups/group-node.ts';
 import { isGrouped } from '../volumes/rules/groups/groups.ts';
 import { holdText } from '../volumes/rules/holds.ts';
