@@ -108,7 +108,7 @@ describe('a new version of PostgreSQL', { timeout: 600_000 }, () => {
     await shop.sql('create unlogged table cache as select 1');
     await shop.sql(trap("raise ''no luck''"));
     await toNewVersion();
-    expect(await shop.run(deploy, 3)).toMatch(/shop_data is unchanged on PostgreSQL .*no luck\n$/);
+    expect(await shop.run(deploy, 3)).toMatch(/shop_data is unchanged on PostgreSQL .*no luck\s*$/);
     await expectEverythingOn(oldMajor);
     expect(await shop.sql('table cache')).toBe('1');
   });

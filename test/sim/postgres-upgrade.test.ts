@@ -100,7 +100,9 @@ for (const [row, [name, phase, defect, version]] of cases.entries())
     const tags = (row + 1) % 3 === column ? [] : ['long'];
     test(`the ${victim} dies during the ${name}, and ${version} runs`, { tags }, async () => {
       const seed = row * 3 + column + 1;
-      const options = { ...calmOptions(seed), managers: 3, workers: 1, composeSteps: 1 };
+      // A slow link would end the node's session, and so fail the load before its fault.
+      const cluster = { managers: 3, workers: 1, composeSteps: 1, linkMs: 1 };
+      const options = { ...calmOptions(seed), ...cluster };
       const script = async (world: World) => {
         expect(await upgrade(world, victim, phase, defect)).toEqual([version]);
       };
