@@ -48,7 +48,7 @@ async function upgrade(world: World, victim, phase: ReturnPhase, DEFECT = '') {
   const until = async (holds: () => unknown, stepMs = 2) => {
     for (let left = 300_000; left > 0 && !holds(); left -= stepMs) await world.sleep(stepMs);
     const { failure, returns } = stack()?.releases.history.at(-1) ?? {};
-    expect(holds(), JSON.stringify({ failure, returns })).toBeTruthy();
+    expect(holds(), `the release has ${JSON.stringify({ failure, returns })}`).toBeTruthy();
   };
   const untilPhase = (wanted) => until(() => activeRelease(stack())?.returns[0]?.phase === wanted);
   const versions = new Map();

@@ -15,6 +15,7 @@ import {
   type BackupSnapshot,
   type RestoreVolumeJob,
   type ResticRepository,
+  type StoreFileJob,
 } from '../../proto/gen/backups.ts';
 import { OfflineContainers, type OfflineParts } from './offline-containers.ts';
 import { Housekeeper } from './housekeeper.ts';
@@ -210,16 +211,8 @@ export class BackupServer implements StreamHandler {
         });
       case 'dump':
         return await dump(repository, job.value.snapshot, stream);
-      case 'storeFile': {
-        await openOrCreate(repository, signal);
-        const source = { fileName: job.value.fileName, content: () => piecesOf(stream) };
-        const tags = [
-          ...factTags('series', job.value.series),
-          ...factTags('needs', job.value.needs),
-          ...manualTags(job.value),
-        ];
-        return resultOf(await storeFile(repository, source, tags, signal));
-      }
+      case 'storeFile':
+        return resultOf(await storeSent(repository, job.value, stream));
       case 'storeImage':
         return resultOf(await storeImage(this.#parts, repository, job.value, signal));
       case 'checkpoint':
@@ -267,6 +260,22 @@ async function withService(job: RestoreVolumeJob, stream: ByteStream): Promise<R
 
 async function wholeOf(stream: ByteStream): Promise<Uint8Array> {
   return concatBytes(await Array.fromAsync(piecesOf(stream)));
+}
+
+async function storeSent(
+  repository: Repository,
+  job: StoreFileJob,
+  stream: ByteStream,
+): Promise<BackupSnapshot> {
+  const { signal } = stream;
+  await openOrCreate(repository, signal);
+  const source = { fileName: job.fileName, content: () => piecesOf(stream) };
+  const tags = [
+    ...factTags('series', job.series),
+    ...factTags('needs', job.needs),
+    ...manualTags(job),
+  ];
+  return await storeFile(repository, source, tags, signal);
 }
 
 function resultOf(snapshot: BackupSnapshot): BackupResult {

@@ -57,7 +57,7 @@ volumes:
   async run(line: string, code = 0): Promise<string> {
     const result = await this.#cluster.run(`exec 2>&1; ${line}`, 'shop');
     console.log(`$ ${line}\n${result.stdout}`);
-    expect(result.code, line).toBe(code);
+    expect(result.code, `exit code of ${line}`).toBe(code);
     return result.stdout;
   }
 

@@ -26,7 +26,7 @@ export function simPostgres(copies: NodeCopies, files: RestoreFiles, clock: Cloc
       if (name) files.filled.set(target, [...copies.writesOf(name), upgradeRow]);
       return target;
     },
-    async *output(_: string, script: string, signal: AbortSignal) {
+    async *output(this: void, _: string, script: string, signal: AbortSignal) {
       if (script.includes('pg_dump --create')) await clock.sleep(loadMs, signal);
       if (script.includes('pg_file_settings')) yield encoder.encode('database\0shop\0');
     },

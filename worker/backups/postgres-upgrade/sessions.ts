@@ -34,7 +34,8 @@ export function shellIn(
       }
     } catch (error) {
       if (!isShoalError(error) || !error.fields['outputLength']) throw error;
-      throw commandError('load', 'reported', error.message.slice(-error.fields['outputLength']));
+      const output = error.message.slice(-Number(error.fields['outputLength']));
+      throw commandError('load', 'reported', output);
     }
     return decodeUtf8(concatBytes(parts));
   };

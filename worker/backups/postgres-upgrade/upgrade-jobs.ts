@@ -152,8 +152,9 @@ export class UpgradeJobs {
     hold.report({ text: 'copying the database' });
     const wrote = copies.count(volume.name, neededBytes - emptyBytes);
     await shadows.copyTree(volume.directory, target, work.signal, wrote);
-    const [{ top = '' } = {}] = await logFiles.dataDirectories(target, work.signal);
-    await this.#withNext(work, top, (server) =>
+    const [copy] = await logFiles.dataDirectories(target, work.signal);
+    if (copy === undefined) throw refused('the copy lacks the data directory');
+    await this.#withNext(work, copy.top, (server) =>
       reindex(server, (text) => hold.report({ text, doneBytes: 0, totalBytes: 0 })),
     );
   }

@@ -111,9 +111,7 @@ describe('a deploy to a cluster', () => {
 
   test('without --verbose prints the plan, each service once, and the verdict', async () => {
     const { out, err } = await deploy(new StacksRig(), 'shell:1', { verbose: false });
-    expect(out).toMatch(
-      /^\+ web .*\n\+ network .*\nrelease 1 of shop succeeded.*\n$/,
-    );
+    expect(out).toMatch(/^\+ web .*\n\+ network .*\nrelease 1 of shop succeeded.*\n$/);
     expect(err).toBe('web: ready\n');
   });
 

@@ -294,19 +294,11 @@ const refusal = (reason) => ({
   Message: expect.stringMatching(`${reason}.* --no-checkpoint or set x-shoal.checkpoint to off$`),
 });
 
+const announced = 'a checkpoint of shop_data is taken first, so that the data can be rolled back';
+
 test.each([
-  [
-    '',
-    'auto',
-    'a checkpoint of shop_data is taken first, so that the data can be rolled back\n',
-    [],
-  ],
-  [
-    undefined,
-    'auto',
-    'a checkpoint of shop_data is taken first, so that the data can be rolled back\n',
-    [],
-  ],
+  ['', 'auto', `${announced}\n`, []],
+  [undefined, 'auto', `${announced}\n`, []],
   ['no room', 'auto', 'no checkpoint is expected: node n1: no room\n', [refusal('no room')]],
   ['no room', 'required', 'no checkpoint is expected', [refusal('no room')]],
   ['no room', 'off', 'no checkpoint: it is turned off', []],
@@ -515,9 +507,9 @@ test('the plan names what is left out', async () => {
     mount('/srv/x', 'bind'),
     mount('/run/x.sock', 'bind'),
   ];
-  expect(renderPlan(await rig.plan(app(2, { volumes: mounts }), mode()))).toContain(
-    '  a checkpoint of shop_data is taken first, so that the data can be rolled back; left out: common (shared with another stack), old (external), /srv/x (host path)\n',
-  );
+  const text = renderPlan(await rig.plan(app(2, { volumes: mounts }), mode()));
+  const left = 'common (shared with another stack), old (external), /srv/x (host path)';
+  expect(text).toContain(`  ${announced}; left out: ${left}\n`);
 });
 
 test('a node that is down is named before anything starts', async () => {
