@@ -5,10 +5,13 @@ import {
   type KeyDescription,
   type KeySection,
   keySections,
+  labelFallback,
   labelPage,
+  labelType,
 } from '../../cli/commands/help/render/keys.ts';
 import { updateOrUpdates } from '../../cli/commands/help/render/key-texts.ts';
 import { problemTexts } from '../../cli/commands/help/render/problem-texts.ts';
+import { type KnownLabel, knownLabels, serviceLabels } from '../../common/pure/labels/labels.ts';
 import { problemKinds } from '../../proto/http/problems.ts';
 import { readText } from './repository.ts';
 
@@ -29,13 +32,12 @@ services:
       scale: { max: 4, cpu: 70% }
 \`\`\`
 
-This page lists every key. \`shoal help KEY\` prints the same text in the terminal, and [a JSON Schema](compose-keys.md#completion-in-editors) lets your editor complete the keys.
+This page lists every key and every [label](#labels). \`shoal help KEY\` prints the same text in the terminal, and [a JSON Schema](compose-keys.md#completion-in-editors) lets your editor complete the keys.
 
 - A dot in a name stands for nesting: \`route.port\` is the key \`port\` inside \`route\`.
 - In a service's keys, \`-\` and \`_\` mean the same. Where a key takes several values, you can write a YAML list.
 - A duration is a number with a unit, such as \`90s\`, \`10m\` or \`7d\`.
-- Most keys set a [label](labels.md) of the service, which you can also set without a Compose file. In the label, a list is joined with commas, and a mapping of headers or redirects is JSON.
-- The defaults here are those of \`shoal deploy\`.
+- A key is not set unless its entry names a default.
 
 | section | keys |
 |---|---|
@@ -72,14 +74,52 @@ function contentsRow({ heading, keys }: KeySection): string {
   return `| [${heading}](#${anchor}) | ${keys.map(({ key }) => `\`${key}\``).join(', ')} |`;
 }
 
+const replacing = {
+  yes: ' A change replaces the tasks.',
+  'when added or removed': ' Adding or removing it replaces the tasks.',
+};
+
+function labelLine(label: KnownLabel, keyDefault: string): string {
+  const place = label.on ? ` on the ${label.on}` : '';
+  const differs = label.default !== undefined && labelFallback(label) !== keyDefault;
+  const fallback = differs ? `, with the default ${labelFallback(label)}` : '';
+  return `- Label: [\`${label.name}\`](${labelPage(label)})${place}${fallback}.${replacing[label.replacesTasks] ?? ''}`;
+}
+
+function labelRow(label: KnownLabel): string {
+  return `| [\`${label.name}\`](${labelPage(label)}) | ${label.on} | ${labelType(label)} | ${labelFallback(label)} |\n`;
+}
+
+const labels = `## Labels
+
+Shoal stores most keys as labels of the service. You set the labels yourself with \`shoal service\` and \`docker service\`, or under \`deploy.labels\` for \`docker stack\`:
+
+    shoal service update --label-add shoal.http.rate-limit=20/s shop_web
+
+Each key above names its label, which links to the page that explains it. In a label, a list is joined with commas, a mapping is JSON, and an error page is the HTML itself. Changing a label replaces no task, unless its entry says so.
+
+Shoal refuses a new \`shoal.*\` label that it does not know or that is on the wrong object. A service that already has such a label only gets a warning.
+
+These labels belong on other objects than services, and have no key:
+
+| label | object | values | default |
+|---|---|---|---|
+${knownLabels
+  .filter(({ name }) => !serviceLabels.has(name))
+  .map(labelRow)
+  .join('')}`;
+
 function keyEntry({ key, about, type, label, example, ...one }: KeyDescription): string {
+  const facts = [
+    `- Type: ${type}`,
+    ...(one.default === 'not set' ? [] : [`- Default: ${one.default}`]),
+    ...(label ? [labelLine(label, one.default)] : []),
+  ];
   return `### \`${key}\`
 
 ${about}
 
-- Type: ${type}
-- Default: ${one.default}
-- Label: ${label ? `\`${label.name}\` ([details](${labelPage(label)}))` : 'none'}
+${facts.join('\n')}
 
 \`\`\`${example.startsWith('shoal ') ? 'sh' : 'yaml'}
 ${example}
@@ -87,14 +127,14 @@ ${example}
 `;
 }
 
-test('x-shoal.md describes every key', async () => {
+test('x-shoal.md describes every key and label', async () => {
   const sections = keySections.map(
     ({ heading, place, keys }) =>
       `## ${heading}\n\n${notes[place]}${keys.map(keyEntry).join('\n')}`,
   );
-  await expect([introduction, ...sections].join('\n')).toMatchFileSnapshot(
-    '../../docs/reference/x-shoal.md',
-  );
+  const page = [introduction, ...sections, labels].join('\n');
+  expect(knownLabels.filter(({ name }) => !page.includes(`[\`${name}\`]`))).toEqual([]);
+  await expect(page).toMatchFileSnapshot('../../docs/reference/x-shoal.md');
 });
 
 test('problems.md describes every kind of problem once', async () => {

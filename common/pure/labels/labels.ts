@@ -1,4 +1,4 @@
-// Every `shoal.*` label that users set. The names are stored: never rename one. docs/reference/labels.md is generated from this file.
+// Every `shoal.*` label that users set. The names are stored: never rename one. docs/reference/x-shoal.md is generated from this file.
 import { type ErrorFields, ShoalError } from '../errors.ts';
 import type { Feature } from '../cluster/feature-levels.ts';
 

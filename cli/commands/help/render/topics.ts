@@ -100,7 +100,7 @@ function labelTopic(label: KnownLabel): Topic {
     `${label.name} is a label of a ${label.on}. It has no key in \`x-shoal\`.`,
     `Type: ${labelType(label)}\nDefault: ${labelFallback(label)}`,
   ];
-  return { type: 'label', name: label.name, paragraphs, pages: [labelPage(label), 'labels.md'] };
+  return { type: 'label', name: label.name, paragraphs, pages: [labelPage(label), 'x-shoal.md'] };
 }
 
 export function topicText({ paragraphs, pages }: Topic): string {
