@@ -1,4 +1,9 @@
 // Deploys and rolls back a guarded site while daemons, proxies and machines restart. Checks invariants G1 to G3 for each visit.
+// A visitor who gets a page:
+// G1: passes the old or the new guard of each kind.
+// G2: passes an added guard, from one second after the release has started. A restart suspends this for 20 s, because a
+//     node without its daemon applies the guards that it last had.
+// G3: after the command, passes each guard that the release or its rollback was to leave.
 import type { Random } from '../../../common/pure/random.ts';
 import { routeLookup } from '../../../manager/specs/routes/access-guards.ts';
 import { servedRoutes } from '../../../manager/specs/routes/routes.ts';

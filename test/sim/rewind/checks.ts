@@ -1,4 +1,10 @@
-// What the stored log must restore. docs/development/simulation.md lists the invariants.
+// What the stored log must restore:
+// R1: A listed moment restores exactly the commits of the history that was in use then. Only damage, a clone or a wrong
+//     clock excuses a refusal.
+// R2: Any other moment is refused, and the times in a refusal work.
+// R3: With healthy storage, the log is at most 30 s behind, and an idle server uploads nothing.
+// R4: The slot exceeds its limit only for about a minute.
+// R5: Tidying keeps the whole window, and removes older spans.
 import assert from 'node:assert/strict';
 
 import { isShoalError } from '../../../common/pure/errors.ts';

@@ -1,7 +1,17 @@
+// The invariants of a pair of copies:
+// P0: A copy that acknowledges a write has every write acknowledged before, except those that an admin gave up.
+// P1: Of two requests for one epoch, at most one commits.
+// P2: Only a disconnected copy that is `UpToDate` is promoted.
+// P3: A restarted copy that is only `Consistent` never runs before it has met its peer.
+// P4: Held writes resume only after a committed `behind`, or after the death of every writer.
+// P5: Only a standby that is behind discards data.
+// P6: A service's volumes are promoted together.
+// P7: Only a home whose disk is `UpToDate` asks to write alone.
+// P8: The home's copy is never created again, and a former copy is kept and reported.
 import { StandbyPhase } from '../../../proto/gen/objects.ts';
 import { PairChange } from '../../../proto/gen/standby.ts';
 
-/** The invariants. docs/development/simulation.md lists them. */
+/** Checks the invariants above. */
 export class Checks {
   readonly failures = new Set<string>();
   /** How often a database has started. */

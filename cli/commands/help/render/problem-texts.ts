@@ -37,7 +37,7 @@ const nodes: Texts = {
   'memory-pressure':
     'A node is [short of memory](../guides/memory.md), or one of its processes was killed for that reason in the last 5 minutes.',
   'node-warning':
-    'A node reports a warning. Examples are a full disk, a port that the node cannot open, [a task that takes no connections](../guides/monitoring.md#a-task-that-runs-but-does-not-serve), and another node whose tasks it has not reached for 20 seconds. The warnings of the node that you ask are current, and those of other nodes appear and end up to 40 seconds late.',
+    'A node reports a warning. Examples are a full disk, a port that the node cannot open, [a task that takes no connections](../guides/monitoring.md#a-task-that-runs-but-does-not-serve), and another node whose tasks it has not reached for 20 seconds.',
   'node-certificate':
     "A node's [certificate](../guides/security.md#certificates), with which it proves its identity to the other nodes, is overdue for renewal.",
   'root-expiring':
@@ -48,13 +48,13 @@ const nodes: Texts = {
 
 const services: Texts = {
   'service-down':
-    "None of a service's replicas runs steadily. Its tasks have failed, keep crashing, were lost with a node, or cannot get a node, an address or a volume. A [server that has exited with 0](../reference/releases.md#a-server-that-exits-with-0) counts too. A task in a crash loop counts until it has run for 30 seconds. Tasks that are only slow to start count after 45 seconds, or after 2 minutes at a first start or during a backup. A task that Shoal has stopped to move, restore or import a volume counts after 15 seconds. [`shoal explain SERVICE`](../guides/troubleshooting.md#shoal-explain) says why the tasks do not run.",
+    "None of a service's replicas runs steadily. Its tasks have failed, keep crashing, were lost with a node, or cannot get a node, an address or a volume. A [server that has exited with 0](../reference/releases.md#a-server-that-exits-with-0) counts too. Tasks that are only slow to start count after at most 2 minutes. [`shoal explain SERVICE`](../guides/troubleshooting.md#shoal-explain) says why the tasks do not run.",
   'service-degraded':
     "Some of a service's replicas run, and others are missing for one of the reasons of `service-down`. A task that is only slow to start counts after 5 minutes. [`shoal explain SERVICE`](../guides/troubleshooting.md#shoal-explain) says why the tasks do not run.",
   'service-crashing':
     "A service's current version has crashed three times, with at most 10 minutes between one crash and the next. Replicas that crash together count once. The problem ends when you deploy a new version, or after 10 minutes without a crash.",
   'out-of-memory':
-    "A service's container, or a process in it, was [killed for lack of memory](../guides/memory.md). The problem ends 10 minutes after the last kill was reported, and a new deploy does not end it sooner. If you remove the service, it ends after 2 minutes.",
+    "A service's container, or a process in it, was [killed for lack of memory](../guides/memory.md). The problem ends 10 minutes after the last kill was reported, and a new deploy does not end it sooner.",
   'drain-blocked':
     "A [drain](../guides/nodes.md#draining-a-node) has waited for over a minute, because a service's last serving replica runs on the drained node and its replacement cannot start. The old replica keeps serving. A task whose [container holds a database](volumes.md#databases-in-a-container) stays too, also if its constraints exclude the node.",
   'scale-at-maximum':
@@ -107,7 +107,7 @@ const networks: Texts = {
   'route-failing':
     'An [HTTP route](../guides/http-routes.md) fails all or many of its requests. The reference lists [the exact cases](problems.md#when-a-route-counts-as-failing), and the guide says [what to check](../guides/troubleshooting.md#a-site-does-not-answer).',
   'clients-refused':
-    "The proxy has kept refusing clients for 45 seconds, without a pause of 20 seconds. The reason is one of [its own limits](http-proxy.md#limits), a route's rate limit or connection limit, or [a CDN that it does not trust](../guides/load-balancers.md#certificates-behind-a-cdn). The problem ends a minute after the last refusal. A single request that exceeds a route's [`timeout`](../guides/http-routes.md#slow-responses) also causes the problem, for 3 minutes.",
+    "The proxy has kept refusing clients for 45 seconds. The reason is one of [its own limits](http-proxy.md#limits), a route's rate limit or connection limit, or [a CDN that it does not trust](../guides/load-balancers.md#certificates-behind-a-cdn). The problem ends a minute after the last refusal. A single request that exceeds a route's [`timeout`](../guides/http-routes.md#slow-responses) also causes the problem, for 3 minutes.",
   'node-not-encrypting':
     'The cluster [encrypts its traffic](../guides/security.md#encryption), but one node cannot. That node lacks WireGuard, or cannot set up its tunnels.',
   'encryption-stuck':
