@@ -218,6 +218,7 @@ function differs(reading: MemoryReading, freeBytes: number): boolean {
   return Math.abs(freeBytesOf(reading) - freeBytes) > reading.totalBytes * baselineStep;
 }
 
+/** A host with less available memory is short of it. While processes stall for memory, `isShort` triples this. */
 function lowBytesOf(totalBytes: number): number {
   return Math.min(totalBytes / 20, 128 * mebibyte);
 }

@@ -31,6 +31,7 @@ import { copyName, isCopyName, volumeOfCopy } from '../../../common/pure/volumes
 /** Stands for the cluster's own backup where a volume's name is expected. No volume or host path has this name. */
 export const clusterTarget = ':cluster';
 
+/** The wait after a failed backup doubles with each failure, but never passes the next scheduled time. */
 const retryBackoff = { firstMs: 60_000, maxMs: 3_600_000 };
 
 /** A service whose `shoal.backup.*` labels apply to a volume, with the first slot that mounts it. */

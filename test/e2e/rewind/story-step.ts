@@ -6,7 +6,7 @@ import { inEach, type Shop } from './shop.ts';
 
 /** The commands of the guide's section, without the word `shoal`, for this shop and time. */
 async function guideCommands({ name }: Shop, atMs: number): Promise<readonly string[]> {
-  const guide = await readFile(`${import.meta.dirname}/../../../docs/guides/rewind.md`, 'utf8');
+  const guide = await readFile(`${import.meta.dirname}/../../../docs/guides/recovery.md`, 'utf8');
   const [, script = ''] = /## Getting rows back.*?```sh\n(.*?)\n```/s.exec(guide) ?? [];
   return script
     .replace('14:02 UTC', new Date(atMs).toISOString())
