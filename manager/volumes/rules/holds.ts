@@ -55,6 +55,7 @@ import {
   hasSnapshot,
 } from './remedies.ts';
 
+/** After so many failed retries of an automatic move, the tasks stop and wait while the leader keeps trying. */
 const moveRetries = 5;
 
 /** The hold as one text, for `service ps` and `explain`. */
