@@ -29,10 +29,12 @@ function commandOf(text: string): PageStep {
   return { kind: 'command', command: text.slice(0, end), shown: text.slice(end + 1) };
 }
 
-/** What differs from run to run: times, durations, sizes and ids. */
+/** What differs from run to run: times, durations, sizes, ids and the engine's version. */
 const varying = [
   // A phase of a deploy is left out if it is short enough.
   /(?<=^the deploy took ).*/gm,
+  /(?<=^Engine {4})\d.*/gm,
+  /\b[\da-z]{25}\b/g,
   /\d{4}-\d\d-\d\d(?:T[\d:.]+Z| [\d:]{8})?/g,
   /\b(?:\d+|about an?|less than a) (?:second|minute|hour)s?\b/gi,
   /\b\d[\d.]* ?(?:ms|s|min|[kKMG]?i?B)\b/g,

@@ -13,7 +13,7 @@ export const keywords: Readonly<Record<string, string>> = {
   'start/migrating.md': 'Docker Swarm, existing swarm, import, switch',
   'guides/production.md': 'checklist, go live, launch, best practice, high availability, ready',
   'guides/deploy.md':
-    'ship code, push code, redeploy, dry run, preview changes, diff, undo, previous version, failed migration, config file, bind mount',
+    'ship code, push code, redeploy, dry run, preview changes, diff, zero downtime, rollback, undo, previous version, failed migration, config file, bind mount',
   'guides/secrets.md':
     'env file, environment variable, password, API key, token, credentials, change secret, rotate secret, configuration',
   'guides/images.md': 'Dockerfile, build, private registry, Docker Hub, ghcr, pull, architecture',
@@ -31,7 +31,7 @@ export const keywords: Readonly<Record<string, string>> = {
     'expose port, open port, TCP, UDP, firewall, ufw, DNS name, internal, private network, connect services, isolate',
   'guides/dashboard.md': 'web interface, browser, graphs, charts, usage',
   'guides/services.md':
-    'replicas, copies, scale up, scale down, specific server, every server, constraint, zero downtime, health check, wait until ready, depends_on, graceful shutdown, restart policy',
+    'replicas, copies, scale up, scale down, specific server, every server, constraint, health check, wait until ready, depends_on, graceful shutdown, restart policy',
   'guides/rollouts.md':
     'canary, blue green, split traffic, share of visitors, error rate, automatic rollback',
   'guides/autoscaling.md': 'scale automatically, load, traffic spike, idle, sleep',
@@ -71,6 +71,7 @@ export const keywords: Readonly<Record<string, string>> = {
     'cannot connect, connection timeout, blocked port, unreachable',
   'guides/recovery.md':
     'disaster recovery, server down, server crashed, all servers lost, lost manager, rebuild cluster, deleted data, corrupt data, power cut',
+  'reference/install.md': 'supported systems, distribution, Fedora, ARM, systemd unit, NAT, sudo',
   'reference/compose-keys.md': 'supported, unsupported, ignored, Compose features, compatible',
   'reference/x-shoal.md': 'all options, settings, configuration reference',
   'reference/cli.md': 'all commands, command line, CLI, flags',

@@ -18,7 +18,7 @@ test('the install page has the table; --update rewrites it', async () => {
     ...shipped,
   ]);
   const table = [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`);
-  const file = new URL('../../../../../docs/start/install.md', import.meta.url).pathname;
+  const file = new URL('../../../../../docs/reference/install.md', import.meta.url).pathname;
   const [before, after] = readFileSync(file, 'utf8').split(/^\| package \| for .*\n(?:\|.*\n)*/m);
   await expect(before + table.join('') + after).toMatchFileSnapshot(file);
 });
