@@ -33,7 +33,7 @@ export const keywords: Readonly<Record<string, string>> = {
   'guides/services.md':
     'replicas, copies, scale up, scale down, specific server, every server, constraint, health check, wait until ready, depends_on, graceful shutdown, restart policy',
   'guides/rollouts.md':
-    'canary, blue green, split traffic, share of visitors, error rate, automatic rollback',
+    'canary, blue green, split traffic, share of visitors, error rate, automatic undo',
   'guides/autoscaling.md': 'scale automatically, load, traffic spike, idle, sleep',
   'guides/memory.md': 'RAM, OOM, resource limit, leak, killed',
   'guides/http-routes.md':
