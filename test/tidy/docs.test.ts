@@ -103,8 +103,10 @@ describe('docs', () => {
     expect(lines.filter((line) => !tutorial.includes(line))).toEqual([]);
   });
 
-  test('troubleshooting.md quotes only messages that the code has', () => {
-    const firstCells = namesIn(readText('docs/guides/troubleshooting.md'), /^\| (`[^|]+`) \|/gm);
+  test('the troubleshooting pages quote only messages that the code has', () => {
+    const pages = ['troubleshooting', 'troubleshooting-network'];
+    const text = pages.map((page) => readText(`docs/guides/${page}.md`)).join('\n');
+    const firstCells = namesIn(text, /^\| (`[^|]+`) \|/gm);
     const messages = namesIn(firstCells.join(), /`([^`]+)`/g);
     expect(messages).toContain('update out of sequence');
     const code = sourceFiles()

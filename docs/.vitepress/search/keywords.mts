@@ -64,7 +64,8 @@ export const keywords: Readonly<Record<string, string>> = {
   'guides/operations.md': 'systemd, daemon configuration, data directory',
   'guides/remote-api.md':
     'team, colleague, user, permission, role, read-only, revoke access, second computer, Docker CLI, Docker context',
-  'guides/security.md': 'secure, safe, hardening, encrypted traffic, WireGuard, at rest',
+  'guides/security.md':
+    'secure, safe, hardening, encrypted traffic, WireGuard, at rest, offboarding, employee leaves, remove ssh access',
   'guides/troubleshooting.md':
     'error, not working, debug, stuck, deploy failed, site down, unreachable, not starting, keeps restarting, 404, 502, 503, bad gateway',
   'guides/troubleshooting-network.md':
