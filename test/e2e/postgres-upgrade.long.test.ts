@@ -128,7 +128,7 @@ describe('a new version of PostgreSQL', { timeout: 600_000 }, () => {
     await shop.sql(trap('perform pg_sleep(600)'));
     await toNewVersion();
     await using deploying = cluster.start(`exec 2>&1; ${deploy} --verbose`, 'shop');
-    await vi.waitFor(() => deploying.untilSaid('loading shop'), { timeout: 180_000 });
+    await vi.waitFor(() => deploying.untilSaid('loading the database shop'), { timeout: 180_000 });
     await cluster.bed.host(number)[end]();
     await cluster.bed.host(number)[start]();
     expect(await shop.run('shoal stack wait shop', 3)).toContain('shop_data is unchanged');

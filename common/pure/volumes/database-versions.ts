@@ -122,9 +122,14 @@ export function skippedSeries({ from, to }: VersionStep): string | undefined {
   });
 }
 
-/** Says why the product does not allow the step, and how to go on. Undefined if it does. */
-export function whyForbidden(step: VersionStep): string | undefined {
+/**
+ * Says why the product does not allow the step, and how to go on. Undefined if it does.
+ * @param filesVersion the content of PostgreSQL's `PG_VERSION`, if a node has read it
+ */
+export function whyForbidden(step: VersionStep, filesVersion = ''): string | undefined {
   const { from, to } = step;
+  if (step.kind === 'downgrade' && isPostgresMajor(step) && filesVersion === `${from.numbers[0]}`)
+    return `${to.text} cannot read the files of ${from.text}.`;
   const series = skippedSeries(step);
   if (series)
     return `${from.text} cannot be upgraded to ${to.text} in one step: deploy ${from.product} ${series} first.`;

@@ -38,6 +38,7 @@ export const entryCodes = {
 
 /** The sentence of each entry that `codedReason` writes, by its code. A `{name}` is a field. Codes and the names of fields are stored, so they never change. */
 export const codedSentences = {
+  'database-upgraded': 'the data of volume {name} was upgraded from {from} to {to}',
   'volume-copy-found': 'the backups now include {name}, the copy of a volume on one node',
   'volume-copy-gone': 'the backups no longer include {name}, and its snapshots stay',
   'volume-copy-stop': 'tasks were stopped for the {kind} of {name}',

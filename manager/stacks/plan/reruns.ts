@@ -15,6 +15,9 @@ import type { PlanDraft } from './draft.ts';
 import { checkTransition } from '../../volumes/transition/check.ts';
 import type { ServiceChange } from '../../volumes/transition/transition.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
+import { isPostgresMajor } from '../../../common/pure/volumes/database-versions.ts';
+import { dataOfSpec, knownImages } from '../data/rules/data-record.ts';
+import { databaseData, stepOf } from '../data/rules/database-changes.ts';
 
 /** A service that the job depends on, whose change the plan's view already has. */
 
@@ -31,8 +34,19 @@ export function rerunCauses(
     .filter(({ hidesData }) => hidesData)
     .map(({ service }) => service);
   return dependencies
-    .filter((one) => hiding.includes(one.name) || mayLoseWork(view, migration, one))
+    .filter(
+      (one) =>
+        (hiding.includes(one.name) && !isUpgraded(view, stack, one)) ||
+        mayLoseWork(view, migration, one),
+    )
     .map(({ name }) => `${name} may lack the data of its last run`);
+}
+
+/** An upgrade brings PostgreSQL's data to its new path. */
+function isUpgraded(view: StoreView, stack: string, { before, spec }: ServiceChange): boolean {
+  const data = before && databaseData(view, dataOfSpec(view, before.current.spec), spec);
+  const step = data && stepOf(knownImages(view, stack), data);
+  return typeof step === 'object' && step.kind === 'upgrade' && isPostgresMajor(step);
 }
 
 function mayLoseWork(

@@ -1,6 +1,5 @@
 // Asks before a deploy or a rollback gives a database's data an image that is a one-way step away.
 import {
-  isPostgresMajor,
   stepBetween,
   stepText,
   whyForbidden,
@@ -141,12 +140,10 @@ async function notesOf(nodes: JobNodes, planned: Planned, change: Change): Promi
   const isDowngrade = step.kind === 'downgrade';
   const back = isDowngrade ? dataAdvice(view, planned, change, images) : pinAdvice(change);
   const advice = spec.oneOff ? ' To have a way back, add --checkpoint.' : back;
-  if (isDowngrade && isPostgresMajor(step) && copy?.databaseVersion === `${step.from.numbers[0]}`) {
-    const refusal = `${step.to.text} cannot read the files of ${step.from.text}.${back}`;
-    return [{ name, text: '', refusal, settles: settledQuestions(name, mount) }];
-  }
+  const forbidden = whyForbidden(step, copy?.databaseVersion);
+  const refusal = forbidden && isDowngrade ? forbidden + back : forbidden;
   const why = upgrade ? ` This release cannot do that, because ${upgrade}.` : '';
-  return [{ name, text: stepText(name, step) + why + advice, refusal: whyForbidden(step) }];
+  return [{ name, text: stepText(name, step) + why + advice, refusal }];
 }
 
 /** Names the last checkpoint that the older version can read. */

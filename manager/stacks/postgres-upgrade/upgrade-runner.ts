@@ -24,6 +24,7 @@ import { stateChangeDraft } from '../release/rules/state-change.ts';
 import { activeRelease, partsOf, stackOf } from '../rules/stack.ts';
 import { upgradeRequest } from './plan-upgrade.ts';
 import { withUpgrade } from './rules/progress.ts';
+import { codedReason } from '../../reports/timeline/reasons.ts';
 
 const swapRetry = { pauseMs: 2000, refusalsMax: 30 };
 
@@ -157,7 +158,11 @@ export class UpgradeRunner {
       const release = this.#current();
       if (!stack || !release || this.#phase() !== from) return undefined;
       if (release.failure && from !== ReturnPhase.returnSwapping) return undefined;
-      return checkpointDraft(stack, this.#withPhase(release, to), {});
+      const draft = checkpointDraft(stack, this.#withPhase(release, to), {});
+      if (to !== ReturnPhase.returnReady) return draft;
+      const { volume: name, ...versions } = this.#upgrade;
+      const fields = { name, from: versions.from, to: versions.to };
+      return { ...draft, reason: codedReason(view, 'database-upgraded', fields) };
     }, signal);
   }
 

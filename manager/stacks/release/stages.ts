@@ -133,6 +133,7 @@ export function awaitCheckpoint(scope: Scope): ReturnType<Stage> {
 export function awaitUpgrade({ view, release, nowMs }: Scope): ReturnType<Stage> {
   const [volume] = release.returns.find(isUpgrading)?.volumes ?? [];
   if (volume === undefined) return [];
+  if (release.interruption !== '') return fatal(`the upgrade of ${volume.name} was given up`);
   const cause = `the upgrade of ${volume.name} has not ended after ${release.timeoutMs / 1000} s`;
   return unfinished(cause, deadlineOf(view, release, [], nowMs).atMs());
 }

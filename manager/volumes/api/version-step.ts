@@ -37,12 +37,16 @@ export async function checkVersionStep(
   const data = databaseData(view, record, spec);
   if (!data || !changesImage(view, data)) return;
   const stack = stackOf(spec);
-  const { step, unpulled } = await findStep(nodes, stack, data, {
+  const { step, unpulled, copy } = await findStep(nodes, stack, data, {
     limitMs: deadlines.formerImageMs,
   });
   const id = `major/${shortName(stack, spec)}`;
-  const forbidden = step && whyForbidden(step);
-  if (forbidden) throw refused(forbidden);
+  const forbidden = step && whyForbidden(step, copy?.databaseVersion);
+  const back =
+    stack && step?.kind === 'downgrade'
+      ? ` "shoal stack rollback ${stack} --data" returns to that version with its data.`
+      : '';
+  if (forbidden) throw refused(forbidden + back);
   const text = step ? stepText(spec.name, step) : unpulled;
   if (text === undefined || answers.includes(id)) return;
   const verb = isRollback ? 'rollback' : `update --image ${shellQuote(imageOf(spec))}`;

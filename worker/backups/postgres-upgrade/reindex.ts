@@ -21,7 +21,7 @@ export async function reindex(
   await server.findSuperuser();
   await server.start(['fsync=off']);
   for (const name of valuesOf(await server.query('template1', databasesQuery), 'database')) {
-    report(`rebuilding the indexes of ${name}`);
+    report(`rebuilding the indexes of the database ${name}`);
     await server.query(name, rebuilding);
   }
 }

@@ -53,12 +53,12 @@ export async function transfer({ old, next, databases, report }: Transfer): Prom
   const role = firstDifference(roles, await next.query(workDatabase, rolesQuery));
   if (role) throw mismatch(`the new version does not keep the password of ${role.key}`);
   for (const database of databases) {
-    report(`loading ${database}`);
+    report(`loading the database ${database}`);
     const [wanted] = await Promise.all([
       old.query(database, contentsQuery),
       load(next, `PGDATABASE=${shellQuote(database)} pg_dump --create`),
     ]);
-    report(`comparing and analysing ${database}`);
+    report(`comparing and analysing the database ${database}`);
     const [found] = await Promise.all([
       next.query(database, contentsQuery),
       next.query(database, 'analyze'),

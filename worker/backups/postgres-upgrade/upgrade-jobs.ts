@@ -170,8 +170,6 @@ export class UpgradeJobs {
     ]);
     const place = { side: 'old', service, owner, directories, data: oldData } as const;
     hold.report({ text: `starting PostgreSQL ${upgrade.fromMajor} for its dump` });
-    await using group = new TaskGroup(signal);
-    group.spawn('progress', (inner) => this.#showSize(source, fresh, hold, inner));
     await withServer(this.#parts, place, signal, async (old) => {
       await old.findSuperuser();
       await old.start([]);
@@ -181,6 +179,8 @@ export class UpgradeJobs {
         if (obstacle !== '') throw refused(obstacle);
         const paths = { inVolume: inVolume(source.data), oldData, data: upgrade.directory };
         await next.shell(ownFilesScript({ ...paths, target: upgrade.target, removedSettings }));
+        await using group = new TaskGroup(signal);
+        group.spawn('progress', (inner) => this.#showSize(source, fresh, hold, inner));
         const report = (text: string): void => hold.report({ text });
         await transfer({ old, next, databases: cluster.databases, report });
       });
@@ -219,8 +219,8 @@ export class UpgradeJobs {
     for (;;) {
       await clock.sleep(progressMs, signal);
       const size = await orUndefined(copies.host.measure({ ...volume, directory }, signal), signal);
-      const doneBytes = Math.min(size?.sizeBytes ?? 0, neededBytes);
-      if (size) hold.report({ doneBytes, totalBytes: neededBytes });
+      const totalBytes = neededBytes - emptyBytes;
+      if (size) hold.report({ doneBytes: Math.min(size.sizeBytes, totalBytes), totalBytes });
     }
   }
 }

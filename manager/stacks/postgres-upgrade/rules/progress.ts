@@ -1,12 +1,17 @@
 // The course of a release that upgrades a PostgreSQL. `runUpgrade` does the work, and `nextReturn` takes it back.
-import { ReturnPhase, type DatabaseUpgrade, type Release } from '../../../../proto/gen/objects.ts';
-import type { UpgradeReport } from '../../../../proto/http/stacks.ts';
+import {
+  ReturnPhase,
+  type DatabaseReturn,
+  type DatabaseUpgrade,
+  type Release,
+} from '../../../../proto/gen/objects.ts';
+import type { ServiceProgress, UpgradeReport } from '../../../../proto/http/stacks.ts';
 import { backupRepository, storedBackups } from '../../../backups/rules/backups.ts';
 import type { Draft } from '../../../store/decider.ts';
 import type { StoreView } from '../../../store/view.ts';
 import type { Moment } from '../../release/rules/extensions.ts';
 import type { PartProgress } from '../../release/rules/progress.ts';
-import { partsOf } from '../../rules/stack.ts';
+import { isChanged, isMember, partsOf } from '../../rules/stack.ts';
 import { upgradeOfPart } from './upgrades.ts';
 
 export function upgradeIn(release: Release, serviceId: string): DatabaseUpgrade | undefined {
@@ -45,6 +50,22 @@ export function backupAfterUpgrade(
   const stored = upgrade && backupRepository(view) && storedBackups(view, upgrade.volume);
   if (!stored?.state.schedule) return { reads: [], ops: [] };
   return { reads: [stored.read], ops: [stored.put({ ...stored.state, dueAtMs: nowMs })] };
+}
+
+/** The other services are not judged meanwhile, so they only wait. */
+export function servicesDuringUpgrade(
+  view: StoreView,
+  release: Release,
+  { serviceId }: DatabaseReturn,
+): readonly ServiceProgress[] {
+  return partsOf(view, release)
+    .filter(isMember)
+    .map((part) => {
+      const isUpgraded = part.spec.serviceId === serviceId;
+      const State = isUpgraded ? 'starting' : 'waiting';
+      const Message = isUpgraded ? 'its data is being upgraded' : '';
+      return { Name: part.spec.name, Changed: isChanged(part), State, Message };
+    });
 }
 
 export function upgradeReports(view: StoreView, release: Release): readonly UpgradeReport[] {

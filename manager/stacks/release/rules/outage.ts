@@ -1,6 +1,11 @@
 // The outages that a running release has caused. It may wait out its whole timeout for a migration, so the user must learn of them.
 import { shortList } from '../../../../common/pure/text/phrases.ts';
-import { ReleaseState, TaskState, type Release } from '../../../../proto/gen/objects.ts';
+import {
+  ReleaseState,
+  TaskState,
+  type DatabaseUpgrade,
+  type Release,
+} from '../../../../proto/gen/objects.ts';
 import { mayMigrate } from '../../../lifecycle/tie.ts';
 import { isWanted } from '../../../orchestrator/slot/slot.ts';
 import { commonHosts } from '../../../specs/routes/routes.ts';
@@ -17,6 +22,7 @@ import { routesOf } from '../../../../common/pure/routes/service-routes.ts';
 
 /** An ordinary stop-first update is over sooner. */
 export const noticeMs = 30_000;
+const afterUpgradeMs = 90_000;
 
 export interface OutageSources {
   readonly view: StoreView;
@@ -43,6 +49,10 @@ export function outagesOf(sources: OutageSources, stack: StackRow): readonly Out
   // A data rollback stops the stack on purpose, and reports its own progress.
   if (release?.state !== ReleaseState.releaseRunning || release.data || !release.hasFallback)
     return [];
+  // The plan has announced an upgrade's outage, which shows in the routes' figures for a while.
+  const isPlanned = ({ swappedAtMs }: DatabaseUpgrade): boolean =>
+    swappedAtMs === 0 || nowMs < swappedAtMs + afterUpgradeMs;
+  if (release.upgrades.some(isPlanned)) return [];
   const written = partsOf(view, release).filter(({ step }) => step !== undefined);
   const changedAtMs = Math.min(...written.map(({ updatedAtMs }) => updatedAtMs));
   if (nowMs < changedAtMs + noticeMs) return [];

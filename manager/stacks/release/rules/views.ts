@@ -49,7 +49,8 @@ import { awaitedNodeText } from '../../checkpoints/rules/scope.ts';
 import { isStopped } from '../../../store/replicas.ts';
 import { isFinishedOneShot } from './current-condition.ts';
 import { unexitedJobs } from './waiting.ts';
-import { upgradeReports } from '../../postgres-upgrade/rules/progress.ts';
+import { servicesDuringUpgrade, upgradeReports } from '../../postgres-upgrade/rules/progress.ts';
+import { isUpgrading } from '../../rules/data-hold.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -158,7 +159,8 @@ function releaseSummary(view: StoreView, stack: StackRow, release: Release): htt
     Current: release === currentRelease(stack),
     Kept: keptReleases(stack.releases).includes(release),
     Checkpoint: checkpointView(view, release.checkpoint, release.failure !== undefined),
-    Traffic: tallyText(release.tally) || undefined,
+    // The tally covers only the updates of routed services, and would hide the requests that an upgrade has cost.
+    Traffic: (release.upgrades.length === 0 && tallyText(release.tally)) || undefined,
     Failure: release.failure && failureOf(release.failure),
     RollbackFailure: release.rollbackFailure && failureOf(release.rollbackFailure),
   };
@@ -200,6 +202,8 @@ export function releaseStatus(
     return { ...summary, Services: restorationOf(view, release, nowMs).map(restoring), Awaits };
   }
   if (release.state === ReleaseState.releaseRunning) {
+    const upgrading = release.returns.find(isUpgrading);
+    if (upgrading) return { ...summary, Services: servicesDuringUpgrade(view, release, upgrading) };
     const Awaits =
       awaitedByRelease(view, stack, release, nowMs)?.title ??
       awaitedNodeText(view, stack.id, release);

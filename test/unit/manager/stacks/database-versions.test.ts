@@ -301,6 +301,14 @@ describe('service update', () => {
     await expect(update('postgres:15.9-alpine')).resolves.toEqual({ warnings: [] });
   });
 
+  test('refuses a PostgreSQL that cannot read the files, whatever is accepted', async () => {
+    const { rig, update } = await deployed('postgres:17');
+    rig.files.databaseVersion = '17';
+    await expect(update('postgres:16', { answers: ['major/db'] })).rejects.toThrow(
+      /cannot read the files of PostgreSQL 17.*stack rollback shop --data/,
+    );
+  });
+
   test('does not take the silence of a slow pull for the same version', async () => {
     const { rig, update } = await deployed('postgres:15');
     rig.isSlow = true;
