@@ -67,6 +67,8 @@ export interface TaskView {
   /** How often its container was restarted in place, and the exit code before the last restart. */
   readonly restarts?: number | undefined;
   readonly lastExitCode?: number | undefined;
+  /** The error of the last exit, apart from a stop on request or for a reboot. */
+  readonly lastError?: string | undefined;
   readonly ports: readonly PortView[];
   /** When the task was created, in milliseconds since the Unix epoch; 0 if unknown. */
   readonly createdMs: number;
@@ -186,6 +188,7 @@ export function readTask(value: Sparse<Task>): TaskView {
     output: value?.Status?.Output ?? undefined,
     restarts: value?.Status?.Restarts?.Count ?? undefined,
     lastExitCode: value?.Status?.Restarts?.LastExitCode ?? undefined,
+    lastError: value?.Status?.Restarts?.LastErr ?? undefined,
     ports: Array.from(value?.Status?.PortStatus?.Ports ?? [], readPort),
     createdMs: timeMs(value?.CreatedAt),
     changedMs: timeMs(value?.Status?.Timestamp),

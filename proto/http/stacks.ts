@@ -311,6 +311,8 @@ export interface ServiceProgress {
   readonly State: 'waiting' | 'starting' | 'ready' | 'done' | 'failed' | 'restoring' | 'restored';
   /** Such as `waits for db to be healthy` or `1 of 2 tasks running`. May be empty. */
   readonly Message: string;
+  /** True for a `starting` job whose task has started. */
+  readonly Running?: boolean | undefined;
   /** Why a service that is ready may not work as intended. */
   readonly Warning?: string | undefined;
   /** Present once the running release has kept the service down, or its route failing, for 30 s. */

@@ -5,6 +5,8 @@ export interface VariableInfo {
   readonly Name: string;
   /** The next deploy applies a variable that is `waiting` or `removed`. The last one had no use for an `unused` one. */
   readonly State: 'deployed' | 'waiting' | 'removed' | 'unused';
+  /** True for a `waiting` variable that no deployed service uses. */
+  readonly New?: boolean | undefined;
 }
 
 export interface StackVariables {

@@ -70,9 +70,10 @@ async function reasonOf(
 ): Promise<string> {
   const tasks = await listTasks(context, { service: [ID] }, signal);
   const task = tasks.find(({ id }) => id === TaskIDs[0]);
-  const { state, error = '', message = '' } = task ?? {};
+  const { state, error = '', message = '', restarts, lastError } = task ?? {};
   // A container that has started again keeps its last error until it is healthy.
-  if (state === 'starting' && error !== '' && !error.includes(message))
-    return `${message} (before: ${error})`;
-  return error || message || Cause;
+  if (state !== 'starting' || error === '' || error.includes(message))
+    return error || message || Cause;
+  const hasFailed = restarts === undefined || (lastError && error.startsWith(lastError));
+  return hasFailed || Cause === 'restarting' ? `${message} (before: ${error})` : message;
 }

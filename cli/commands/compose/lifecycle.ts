@@ -117,17 +117,18 @@ async function chosen(
         );
       continue;
     }
-    const command = `shoal ${verb === 'stop' ? 'service rm' : 'job run'} ${service.ServiceName}`;
+    const isCron = Boolean(current?.Spec?.Labels?.[CronLabel.schedule]);
+    const advice =
+      verb === 'stop'
+        ? `${isCron ? 'its schedule stays, and ' : ''}"shoal job stop ${service.ServiceName}" stops an active run`
+        : `use "shoal job run ${service.ServiceName}"`;
     const text = printable(
-      `${service.Name} is a job, which "compose ${verb}" leaves alone: use "${command}"`,
+      `${service.Name} is a job, which "compose ${verb}" leaves alone: ${advice}`,
     );
     if (args.services.includes(service.Name)) throw new CliError(text);
     if (verb !== 'stop') continue;
     const tasks = await listTasks(context, { service: [service.ID] }, signal);
-    if (
-      current?.Spec?.Labels?.[CronLabel.schedule] ||
-      tasks.some(({ state }) => liveStates.has(state))
-    )
+    if (isCron || tasks.some(({ state }) => liveStates.has(state)))
       context.err(`WARNING: ${text}\n`);
   }
   return services;

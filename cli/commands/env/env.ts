@@ -145,7 +145,9 @@ export async function runEnvGet(
   decoded(() => checkVariableName(name));
   const { Values } = await read(context, args, signal);
   if (!Object.hasOwn(Values, name))
-    throw new CliError(`${name} is not stored for this stack; "shoal env ls" lists the names`);
+    throw new CliError(
+      `${name} is not stored for this stack. "env get" shows only stored variables, which "shoal env ls" lists, and reads no value from a .env file`,
+    );
   context.out(`${Values[name]}\n`);
 }
 

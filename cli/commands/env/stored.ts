@@ -56,8 +56,8 @@ export function nameWaitingVariables(
       input,
       signal,
     ).catch(() => undefined);
-    const names = found?.Variables.flatMap(({ Name, State }) =>
-      State === 'waiting' || State === 'removed' ? Name : [],
+    const names = found?.Variables.flatMap(({ Name, State, New }) =>
+      (State === 'waiting' && !New) || State === 'removed' ? Name : [],
     );
     if (!names?.length) throw error;
     const note = `The services have their earlier values of ${names.join(', ')}. The next deploy applies the stored ones again.`;

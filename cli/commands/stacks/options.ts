@@ -104,14 +104,19 @@ function addReadVerbs(stack: CliCommand, run: RunBody): void {
     });
   addLogOptions(stack.command('logs'))
     .description("show the logs of a stack's services, merged by time")
-    .argument('<stack>', 'name of the stack')
+    .argument('[stack]', "name of the stack; else the project's")
     .argument('[service...]', 'names of its services; else all')
     .option('--until <time>', 'only lines up to this time, in the form of --since')
     .option('--grep <text>', 'only lines that contain this plain text, in any case')
     .option('--release <number>', 'only lines of this release, as "stack history" numbers them')
-    .action(async (name: string, services: string[], flags: ServiceLogsFlags) => {
+    .action(async (given: string | undefined, services: string[], flags: ServiceLogsFlags) => {
       const { runStackLogs } = await import('../logs/logs.ts');
-      await run((context, signal) => runStackLogs(context, { name, services, flags }, signal));
+      const { composeHost } = await import('../compose/platform/compose-host.ts');
+      const { folderStack } = await import('./stack-name.ts');
+      await run((context, signal) => {
+        const name = given ?? folderStack(composeHost());
+        return runStackLogs(context, { name, services, flags }, signal);
+      });
     });
   stack
     .command('history')

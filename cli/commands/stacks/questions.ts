@@ -38,15 +38,28 @@ export async function askQuestions(
   context.err(questions.map((one) => `${printable(questionLine(one))}\n`).join(''));
   const open = openQuestions(questions, flags);
   if (open.length === 0) return;
-  for (const id of acceptedIds(flags).filter((one) => !questions.some(({ ID }) => ID === one)))
+  const stray = acceptedIds(flags).filter((one) => !questions.some(({ ID }) => ID === one));
+  for (const id of stray)
     context.err(
       `--accept ${printable(shellQuote(shownId(id)))} matches no question of this plan\n`,
     );
-  if (!context.terminal.isInteractive())
-    throw new CliError(
-      `nothing was changed. If you are sure, run: ${commandWith(context, answeringFlags(open))}`,
-    );
+  if (!context.terminal.isInteractive()) {
+    const words = withoutAccepts(context.words, stray);
+    const command = commandWith({ ...context, words }, answeringFlags(open));
+    throw new CliError(`nothing was changed. If you are sure, run: ${command}`);
+  }
   await confirm(context, { consequences: [], question: 'Continue?', yes: false }, signal);
+}
+
+/** Removes `--accept ID` and `--accept=ID` for these ids from a command line. */
+function withoutAccepts(words: readonly string[], ids: readonly string[]): readonly string[] {
+  const isListed = (id = ''): boolean =>
+    acceptedIds({ accept: [id] }).some((one) => ids.includes(one));
+  return words.filter((word, index) => {
+    if (word === '--accept') return !isListed(words[index + 1]);
+    if (words[index - 1] === '--accept') return !isListed(word);
+    return !(word.startsWith('--accept=') && isListed(word.slice('--accept='.length)));
+  });
 }
 
 /** The questions that the flags do not answer. */

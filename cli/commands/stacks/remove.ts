@@ -52,7 +52,7 @@ export async function runStackRm(
   const current = prepare === undefined ? stack : await read();
   const removal = await remove(context, current, { ...flags, spared }, signal);
   if (hasWarned !== true) context.err(interruptionNote(removal));
-  if (removal.LostLogin) context.err(`Warning: ${printable(removal.LostLogin)}\n`);
+  if (removal.LostLogin) context.err(`WARNING: ${printable(removal.LostLogin)}\n`);
   const lines = [
     ...removal.Services.map((service) => `removed service ${service}`),
     ...removal.RemovedVolumes.map((volume) => `removed volume ${volume}`),
@@ -97,7 +97,7 @@ export function interruptionNote({
 }: {
   readonly Interrupted?: string | undefined;
 }): string {
-  return Interrupted ? `Warning: this interrupts ${printable(Interrupted)}\n` : '';
+  return Interrupted ? `WARNING: this interrupts ${printable(Interrupted)}\n` : '';
 }
 
 /** `stack rm-checkpoint` */

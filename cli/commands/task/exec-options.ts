@@ -5,15 +5,20 @@ import type { CliCommand, RunBody } from '../../verbs.ts';
 const targetText =
   "SERVICE for its first running task, SERVICE.SLOT or SERVICE.NODE; in a project's folder, the stack's prefix is optional";
 
-async function targetOf(
+async function onTarget(
   context: CommandContext,
   given: string,
   signal: AbortSignal,
-): Promise<string> {
+  body: (target: string) => Promise<void>,
+): Promise<void> {
   const host = (await import('../compose/platform/compose-host.ts')).folderHost();
   const { projectDisk: disk } = await import('../stacks/platform/project-disk.ts');
-  const { projectTarget } = await import('./project-target.ts');
-  return await projectTarget(context, given, { host, disk }, signal);
+  const { projectTarget, withNearService } = await import('./project-target.ts');
+  await body(await projectTarget(context, given, { host, disk }, signal)).catch(
+    (error: unknown) => {
+      throw withNearService(error, given, host);
+    },
+  );
 }
 
 /** Adds `exec` and `port-forward`. */
@@ -32,10 +37,11 @@ export function addExecVerb(program: CliCommand, run: RunBody): void {
     .action(async (given: string, words: string[], flags: ExecFlags) => {
       const { runExec } = await import('./exec.ts');
       const command = words[0] === '--' ? words.slice(1) : words;
-      await run(async (context, signal) => {
-        const target = await targetOf(context, given, signal);
-        await runExec(context, { ...flags, target, command }, signal);
-      });
+      await run((context, signal) =>
+        onTarget(context, given, signal, (target) =>
+          runExec(context, { ...flags, target, command }, signal),
+        ),
+      );
     });
   program
     .command('port-forward')
@@ -45,9 +51,10 @@ export function addExecVerb(program: CliCommand, run: RunBody): void {
     .action(async (given: string, ports: string) => {
       const { runPortForward } = await import('./port-forward.ts');
       const { listenOnLoopback: listen } = await import('./platform/loopback-listener.ts');
-      await run(async (context, signal) => {
-        const target = await targetOf(context, given, signal);
-        await runPortForward(context, { target, ports, listen }, signal);
-      });
+      await run((context, signal) =>
+        onTarget(context, given, signal, (target) =>
+          runPortForward(context, { target, ports, listen }, signal),
+        ),
+      );
     });
 }

@@ -83,6 +83,8 @@ export function variableStates(view: StoreView, hasher: Hasher, set: string): Va
         State: deployed.every((one) => one === digest) ? 'deployed' : 'waiting',
       };
     const wasOffered = records.length > 0 && records.every(({ stored }) => stored.includes(Name));
-    return { Stack, Name, State: wasOffered ? 'unused' : 'waiting' };
+    return wasOffered
+      ? { Stack, Name, State: 'unused' }
+      : { Stack, Name, State: 'waiting', New: true };
   });
 }

@@ -54,6 +54,10 @@ test('a concept precedes the command or the key of the same name', async () => {
   expect((await shoal('help checkpoint')).out).toMatch(/^A checkpoint is [^]*checkpoint is a key/);
 });
 
+test.each(['postgres', 'major/db'])('help %s leads to the guide on upgrades', async (word) => {
+  expect((await shoal(`help ${word}`)).out).toContain('docs/guides/postgres-upgrade.md');
+});
+
 test('help ignores the options and arguments after a command', async () => {
   expect(await shoal('help deploy --detach shop')).toEqual(await shoal('deploy --help'));
 });

@@ -19,6 +19,12 @@ const lists: ReadonlyMap<string, Topic['type']> = new Map([
   ['x-shoal', 'key'],
 ]);
 
+/** Other words for a topic. */
+const aliases: ReadonlyMap<string, string> = new Map([
+  ['postgres', 'major'],
+  ['postgresql', 'major'],
+]);
+
 /** Explains a word, or lists the topics that it stands for. Undefined if the word is unknown. */
 export function explainWord(given: string): string | undefined {
   const type = lists.get(given.toLowerCase());
@@ -27,7 +33,7 @@ export function explainWord(given: string): string | undefined {
       `Shoal has these ${type}s:`,
       topics.filter((one) => one.type === type),
     );
-  const found = topicsOf(given);
+  const found = topicsOf(aliases.get(given.toLowerCase()) ?? given);
   const [first] = found;
   if (first === undefined) return undefined;
   if (found.length === 1) return topicText(first);

@@ -5,7 +5,7 @@ import type { PlanQuestion } from '../../../../proto/http/stacks.ts';
 export const questionTexts: readonly PlanQuestion[] = [
   planQuestion(
     'major/SERVICE',
-    'A database would move to a version that [may refuse its data or convert it for good](images.md#database-versions).',
+    "A database would move to a version that [may refuse its data or convert it for good](images.md#database-versions). For PostgreSQL's official image and those that are built on it, the release [upgrades the data](../guides/postgres-upgrade.md).",
   ),
   planQuestion(
     'unset/VARIABLE',

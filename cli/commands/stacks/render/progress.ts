@@ -4,7 +4,8 @@ import { clip } from '../../service/render/progress-screen.ts';
 
 const urgency: readonly ServiceProgress['State'][] = ['waiting', 'starting', 'restoring', 'failed'];
 
-export function progressLine({ Name, State, Message }: ServiceProgress): string {
+export function progressLine({ Name, State, Message, Running }: ServiceProgress): string {
+  if (State === 'starting' && Running) return `${Name}: running`;
   if (State === 'waiting' && Message) return `${Name}: ${Message}`;
   return `${Name}: ${State}${Message ? ` (${Message})` : ''}`;
 }

@@ -52,6 +52,7 @@ export function renderPlan(
     Standbys = [],
     Schedules = [],
     Warnings,
+    Errors,
   }: StackPlan,
   orphanText = 'not in the project; it stays without --prune',
 ): string {
@@ -67,7 +68,7 @@ export function renderPlan(
     ...Standbys.map(standbyLine),
     ...Groups.flatMap(groupLines),
     ...folded(Warnings).map((warning) => `! ${noteText(warning)}`),
-    ...(Checkpoint ? [`  ${checkpointText(Checkpoint)}`] : []),
+    ...(Checkpoint ? [`  ${checkpointText(Checkpoint, Errors.length > 0)}`] : []),
     ...previewLines(Stack, Preview),
   ];
   return printableLines(lines);

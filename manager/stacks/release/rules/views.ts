@@ -273,6 +273,7 @@ function advancing(progress: PartProgress): http.ServiceProgress {
     Changed: action !== PartAction.partUnchanged,
     State: progress.condition?.state ?? 'waiting',
     Message: messageOf(progress),
+    ...(progress.condition?.cause === 'run-active' && { Running: true }),
     ...(progress.condition?.isRepeating && {
       Warning: `${name} exits with code 0 and is restarted. If it should stay up, run its program in the foreground`,
     }),

@@ -100,7 +100,7 @@ describe('stored variables', () => {
     await set('PW=a"$b EMPTY=');
     const get = (name) => shoal(env.runEnvGet, { words: [name] });
     expect([await get('PW'), await get('EMPTY')]).toEqual(['a"$b\n', '\n']);
-    expect(await get('constructor')).toMatch(/^constructor is not stored.*\nexit 1$/);
+    expect(await get('constructor')).toMatch(/^constructor is not stored.*\.env file\nexit 1$/);
   });
 
   test('stand in for .env, and wait for the next deploy', async () => {
@@ -171,13 +171,13 @@ describe('stored variables', () => {
 
   test('are named by an automatic rollback', async () => {
     await deploy(dotenv('PW=leaked'));
-    await set('PW=rotated');
+    await set('PW=rotated FOO=unused');
     rig.http.engine.json('/distribution/shell:hang/json', {
       Descriptor: { digest: `sha256:${'1'.repeat(64)}` },
       Platforms: [],
     });
     web.image = 'shell:hang';
-    expect(await deploy({ timeout: '5s' })).toMatch(/earlier values of PW.*exit 3$/s);
+    expect(await deploy({ timeout: '5s' })).toMatch(/earlier values of PW\..*exit 3$/s);
   });
 
   test('fill an import, which blanks none of them', async () => {

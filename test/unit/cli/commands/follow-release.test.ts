@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 
 import { followRelease } from '../../../../cli/commands/stacks/follow.ts';
 import { DaemonError } from '../../../../cli/commands/context.ts';
+import { progressLine } from '../../../../cli/commands/stacks/render/progress.ts';
 
 test("a release's warnings are printed, also for an unchanged service", async () => {
   const Services = [{ Name: 'worker', Changed: false, State: 'ready', Warning: 'worker exits' }];
@@ -239,4 +240,9 @@ test('a rollback does not say that a job is done', async () => {
   expect(await printed(() => ({ State: 'succeeded', RollbackTo: 1, Services }))).toEqual([
     'release 2 of shop succeeded in 0.0 s',
   ]);
+});
+
+test('a job that has started is shown as running', () => {
+  const job = { Name: 'migrate', State: 'starting', Message: 'running', Running: true };
+  expect(progressLine(job)).toBe('migrate: running');
 });

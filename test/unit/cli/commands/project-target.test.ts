@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { DaemonError } from '../../../../cli/commands/context.ts';
-import { projectTarget } from '../../../../cli/commands/task/project-target.ts';
+import { projectTarget, withNearService } from '../../../../cli/commands/task/project-target.ts';
 
 const project = 'services: { db: { image: db }, idle: { image: db } }';
 
@@ -48,4 +48,14 @@ test('another cluster than that of the project is refused only for its services'
   const setting = { text: `x-shoal: { cluster: test }\n${project}`, cluster: 'production' };
   await expect(resolve('db', setting)).rejects.toThrow('the project is for the cluster test');
   expect(await resolve('blog_db', setting)).toBe('blog_db');
+});
+
+test('the error for an unknown target names a near service of the project', () => {
+  const isFile = (path) => path === '/shop/compose.yaml';
+  const read = () => Buffer.from(project);
+  const host = { directory: '/shop', variable: () => undefined, isFile, read };
+  const error = new DaemonError(404, 'service bd not found');
+  expect(withNearService(error, 'bd', host).message).toMatch(/not found; did you mean "db"\?$/);
+  for (const given of ['db', 'unlike']) expect(withNearService(error, given, host)).toBe(error);
+  expect(withNearService(error, 'bd', { ...host, isFile: () => false })).toBe(error);
 });
