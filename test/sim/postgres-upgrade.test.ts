@@ -88,24 +88,31 @@ async function upgrade(world: World, victim, phase: ReturnPhase, DEFECT = '') {
 }
 
 const cases = [
-  ['stop', ReturnPhase.returnUpgradeWanted, '', 18],
-  ['load', ReturnPhase.returnUpgrading, '', 15],
-  ['swap', ReturnPhase.returnSwapping, '', 18],
-  ['failing start', ReturnPhase.returnReady, 'crashes', 15],
-  ['way back', ReturnPhase.returnRestoring, 'crashes', 15],
+  // The load fails if its node has been given up by then.
+  ['stop', ReturnPhase.returnUpgradeWanted, '', [15, 18]],
+  ['load', ReturnPhase.returnUpgrading, '', [15]],
+  ['swap', ReturnPhase.returnSwapping, '', [18]],
+  ['failing start', ReturnPhase.returnReady, 'crashes', [15]],
+  ['way back', ReturnPhase.returnRestoring, 'crashes', [15]],
 ];
 
-for (const [row, [name, phase, defect, version]] of cases.entries())
+for (const [row, [name, phase, defect, versions]] of cases.entries())
   for (const [column, victim] of Object.keys(victims).entries()) {
     const tags = (row + 1) % 3 === column ? [] : ['long'];
-    test(`the ${victim} dies during the ${name}, and ${version} runs`, { tags }, async () => {
-      const seed = row * 3 + column + 1;
-      // A slow link would end the node's session, and so fail the load before its fault.
-      const cluster = { managers: 3, workers: 1, composeSteps: 1, linkMs: 1 };
-      const options = { ...calmOptions(seed), ...cluster };
-      const script = async (world: World) => {
-        expect(await upgrade(world, victim, phase, defect)).toEqual([version]);
-      };
-      expect((await runSeed({ seed, options, script })).violation).toBeUndefined();
-    });
+    test(
+      `the ${victim} dies during the ${name}, and ${versions.join(' or ')} runs`,
+      { tags },
+      async () => {
+        const seed = row * 3 + column + 1;
+        // A slow link would end the node's session, and so fail the load before its fault.
+        const cluster = { managers: 3, workers: 1, composeSteps: 1, linkMs: 1 };
+        const options = { ...calmOptions(seed), ...cluster };
+        const script = async (world: World) => {
+          expect(await upgrade(world, victim, phase, defect)).toBeOneOf(
+            versions.map((one) => [one]),
+          );
+        };
+        expect((await runSeed({ seed, options, script })).violation).toBeUndefined();
+      },
+    );
   }

@@ -30,6 +30,7 @@ import { lastPlaced } from '../../specs/tasks/succession.ts';
 const patienceMs = 300_000;
 /** The same for a service without a running task. The alert `ShoalServiceDown` waits as long. */
 const downPatienceMs = 120_000;
+const startPatienceMs = 60_000;
 /** The same once the service is past its first start, so that its clients miss it. */
 const outagePatienceMs = 45_000;
 /** How long a move or restore of a volume may keep a task stopped. */
@@ -83,9 +84,9 @@ export function suggestedChange({ view, service, clusterMs }: WaitScope): string
   return `${change.Description}${commands}`;
 }
 
-/** A service that a user has just started gets as much time as a new one. */
+/** A service that a user has just started gets a minute. It may have served until its restart, so it gets less than a new one. */
 export function isJustWritten({ current }: ServiceRow, clusterMs: number): boolean {
-  return clusterMs - current.writtenAtMs < downPatienceMs;
+  return clusterMs - current.writtenAtMs < startPatienceMs;
 }
 
 export function seeExplain({ service }: WaitScope): string {

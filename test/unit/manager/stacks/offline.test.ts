@@ -46,7 +46,7 @@ test('"stack ls" names a maintenance and stopped services, but no finished one',
   expect(list('{{.State}}')).toBe('succeeded\n');
 });
 
-test('a start after a long stop is no problem, unless it takes two minutes', async () => {
+test('a start after a long stop is no problem, unless it takes a minute', async () => {
   const rig = new ReleasesRig();
   await rig.deploy({ web });
   await command(rig, 'stop', 'web', 600_000);
@@ -66,7 +66,7 @@ test('a start after a long stop is no problem, unless it takes two minutes', asy
   });
   const [{ id }] = rig.view.tasksOfService(serviceId);
   rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
-  rig.run(100_000);
+  rig.run(45_000);
   expect(problemKinds(rig, routes)).toEqual([]);
   rig.run(30_000);
   expect(problemKinds(rig, routes)).toEqual(['service-down', 'route-failing']);
