@@ -1,6 +1,6 @@
 import { bareMessage, withHealthNote } from '../../../common/pure/docker/health-note.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
+import { RestartPhase, TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import type { WaitingTasks } from '../../../proto/http/explanation.ts';
 import { nodeNameOf } from '../../specs/nodes/names.ts';
 import { volumeHoldOf } from '../../volumes/rules/gate.ts';
@@ -120,8 +120,12 @@ export function isResuming(view: StoreView, task: TaskRow): boolean {
 
 function inPlaceWait(view: StoreView, task: TaskRow): Wait | undefined {
   if (!isRestarting(task)) return undefined;
-  if (isResuming(view, task))
-    return { Cause: 'starting', Blocked: false, Message: withHealthNote('starts again', task) };
+  if (isResuming(view, task)) {
+    // Until then, the node says what keeps the container stopped.
+    const hasStarted = task.restart?.phase === RestartPhase.restartStarting;
+    const Message = hasStarted ? withHealthNote('starts again', task) : `is ${task.error}`;
+    return { Cause: 'starting', Blocked: false, Message };
+  }
   if (isStoppedForReboot(task))
     return { Cause: 'restart', Blocked: true, Message: `is ${task.error}` };
   if (awaitsRestart(task) && task.restart?.isBlocked === true)

@@ -13,7 +13,7 @@ const names: Readonly<Record<TimeKind, string>> = {
   event: `allocatedAtMs appliedAtMs atMs beganAtMs changedAtMs completedAtMs createdAtMs damagedSinceMs
     delaySinceMs endedAtMs failedAtMs failedOverAtMs failingSinceMs limitedSinceMs locationSinceMs
     missedSinceMs newBackupAtMs placedAtMs plannedAtMs pushedAtMs releasesAfterMs removingSinceMs runningSinceMs
-    seriesMs sinceMs startedAtMs stoppedAtMs updatedAtMs vanishedAtMs verifiedAtMs waitingSinceMs
+    seriesMs sinceMs startedAtMs stoppedAtMs swappedAtMs updatedAtMs vanishedAtMs verifiedAtMs waitingSinceMs
     wallMs writtenAtMs`,
   countdown: 'deployedAtMs graceUntilMs queuedAtMs untilMs unusedSinceMs wantedAtMs',
   retry: 'heldUntilMs nextAttemptMs readDueMs',

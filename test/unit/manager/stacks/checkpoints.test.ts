@@ -486,12 +486,9 @@ test('a container that Traefik follows is no obstacle if no pause freezes it', a
 });
 
 test('an unknown mode is refused', () => {
+  const message = 'it must be required, auto or off';
   expect(translateProject({ name: 'a', services: {}, ...mode('yes') }, {}).findings).toEqual([
-    {
-      kind: 'refused',
-      path: ['x-shoal', 'checkpoint'],
-      message: 'it must be required, auto or off',
-    },
+    { kind: 'refused', path: ['x-shoal', 'checkpoint'], message },
   ]);
 });
 

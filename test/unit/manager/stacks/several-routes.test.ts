@@ -195,7 +195,7 @@ test('probes fail a release that breaks only the second route, also under new le
   rig.run(180_000);
   const { State, Failure } = await rig.status(2);
   expect(State).toBe('rolled-back');
-  expect(Failure.Cause).toMatch(/"ui" of web .* 500 instead of 200.*shoal\.http\.ui\.probe/);
+  expect(Failure.Cause).toMatch(/"ui" of web .* 500 instead of 200.*x-shoal\.route\.probe/);
 });
 
 test.each([

@@ -219,7 +219,8 @@ test('a snapshot carries the record of the steps', () => {
 
 test('every stored time has a kind in stored-times.ts, unless it is no cluster time', () => {
   const others = {
-    durations: 'copyLimit delay duration hold lifetime loop shortestRun paused pauseLimit timeout',
+    durations:
+      'copyLimit delay duration hold lifetime longestWait loop shortestRun paused pauseLimit timeout',
     ofSchedules: 'lastSkippedAt nextRunAt scheduledAt',
     ofNodes: 'heldSince timestamp',
     ofCertificates: 'notAfter notBefore renewalHint',
