@@ -15,5 +15,7 @@ test('a recovery from a backup is offered only while a snapshot is known to exis
   const without = /--from empty"; no intact backup is known/;
   expect(offer({})).toMatch(without);
   expect(offer({ success })).toContain('--from backup');
-  expect(offer({ success, checks: { repositories: [{ affectsLatest: true }] } })).toMatch(without);
+  expect(
+    offer({ success, checks: { repositories: [{ kind: 'volume', affectsLatest: true }] } }),
+  ).toMatch(without);
 });
