@@ -94,7 +94,7 @@ const cases = [
   ['swap', ReturnPhase.returnSwapping, '', [18]],
   ['failing start', ReturnPhase.returnReady, 'crashes', [15]],
   ['way back', ReturnPhase.returnRestoring, 'crashes', [15]],
-];
+] as const;
 
 for (const [row, [name, phase, defect, versions]] of cases.entries())
   for (const [column, victim] of Object.keys(victims).entries()) {
