@@ -19,6 +19,11 @@ function slugify(heading: string): string {
     .replaceAll(' ', '-');
 }
 
+/** A browser would break a line after the dashes of a flag. */
+function keepFlagsWhole(html = ''): string {
+  return html.replaceAll(/(?<=[ >])--?\w[\w-]*/g, '<span class="flag">$&</span>');
+}
+
 function extendMarkdown(markdown: MarkdownRenderer): void {
   // Vue would evaluate the `{{ }}` of Go templates and of GitHub's expressions.
   const render = markdown.render.bind(markdown);
@@ -32,11 +37,12 @@ function extendMarkdown(markdown: MarkdownRenderer): void {
     for (const token of tokens) if (token.type === 'code_block') token.type = 'fence';
   });
 
-  const { fence } = markdown.renderer.rules;
+  const { fence, code_inline: inlineCode } = markdown.renderer.rules;
+  markdown.renderer.rules.code_inline = (...args) => keepFlagsWhole(inlineCode?.(...args));
   markdown.renderer.rules.fence = (tokens, index, ...rest) => {
     const name = / title=(\S+)/.exec(tokens[index].info)?.[1];
     const title = name ? `<p class="file-name">${markdown.utils.escapeHtml(name)}</p>` : '';
-    return `${title}${fence?.(tokens, index, ...rest)}`;
+    return `${title}${keepFlagsWhole(fence?.(tokens, index, ...rest))}`;
   };
 }
 
@@ -56,6 +62,15 @@ export default defineConfig({
     // Braces in a page are plain text, as they are in a checkout.
     attrs: { disable: true },
     config: extendMarkdown,
+    codeTransformers: [
+      {
+        // A long line of a terminal wraps, unless it is a row of a table.
+        line(node, number) {
+          if (/\S {3,}\S.* {3,}\S/.test(this.source.split('\n')[number - 1]))
+            this.addClassToHast(node, 'row');
+        },
+      },
+    ],
   },
   themeConfig: {
     ...navigation(pages),
