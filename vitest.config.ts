@@ -52,7 +52,7 @@ function projectConfig(project: Project, include: string[]): TestProjectInlineCo
         ? ['test/fixed-seed.ts']
         : [],
       tags: [
-        { name: 'long', description: 'Only `npm run test:long` runs it.' },
+        { name: 'long', description: 'CI leaves it to a suite.' },
         { name: 'shared', description: 'Needs a file in SHOAL_TEST_REFERENCE.' },
       ],
       pool: 'forks',

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 
 import { installClient } from './bench/cli/install.ts';
 
-/** Each tier has its own folder, so that one may start while another runs. @returns the launcher */
-export async function buildProgram(tier: string): Promise<string> {
-  const folder = join(import.meta.dirname, '../node_modules/.cache/program', tier);
+/** Each tier or suite has its own folder, so that one may start while another runs. @returns the launcher */
+export async function buildProgram(name: string): Promise<string> {
+  const folder = join(import.meta.dirname, '../node_modules/.cache/program', name);
   await rm(folder, { recursive: true, force: true });
   return await installClient(folder);
 }

@@ -1,4 +1,4 @@
-# Installs the programs that a tier of the tests needs. run.sh and gate/run-file.sh source this file.
+# Installs the programs that a tier of the tests needs. run.sh and suites/run-file.sh source this file.
 export PATH="$PWD/node_modules/.bin:$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 
 say() { printf '%s\n' "$*"; }

@@ -1,4 +1,4 @@
-// A vitest reporter that writes what summary.ts and the gate need. vitest's JSON report omits the errors and the time of hooks.
+// A vitest reporter that writes what summary.ts and the suites need. vitest's JSON report omits the errors and the time of hooks.
 import { writeFileSync } from 'node:fs';
 
 import type { Reporter, TestModule } from 'vitest/node';

@@ -1,14 +1,14 @@
 #!/bin/sh
 # Runs one tier of the tests and installs what is missing for it: run.sh quick|hosts|long [FILTER...]
 #
-# The tiers are `npm test`, `npm run test:hosts` and `npm run test:long`; tiers.ts says which files each has. With filters,
+# The tiers are `npm test`, `npm run test:hosts` and `npm run test:suite`; tiers.ts says which files each has. With filters,
 # only the test files whose path contains one of them run. Without filters, `quick` begins with the static checks.
 #
 # As root on Debian it installs the packages that the tests against a real Docker Engine need; the tests start a private
 # engine of their own and leave a running one alone. Where that cannot be had, it says what is missing and leaves those
 # tests out; with CI=true it fails instead.
 #
-# `long` is the release gate, which gate/main.ts runs.
+# `long` takes the name of a suite before the filters, and suites/main.ts runs it.
 #
 # SHOAL_TEST_REPORTS names a directory for the reports; without it they go to a temporary one.
 set -u
@@ -22,7 +22,7 @@ export SHOAL_TEST_TIER="$tier"
 
 if [ "$tier" = long ]; then
   install_modules || exit 1
-  exec node test/gate/main.ts "$@"
+  exec node test/suites/main.ts "$@"
 fi
 
 engine_projects='integration e2e'

@@ -1,4 +1,4 @@
-// Decides which test files `npm test` and `npm run test:hosts` run. gate/plan.ts decides for `npm run test:long`.
+// Decides which test files `npm test` and `npm run test:hosts` run. suites/lists.ts divides the long tier into suites.
 import { globSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
 

@@ -12,6 +12,15 @@ concurrency:
   group: release
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
+  # This suite is `npm run test:long`.
+  long:
+    uses: ./.github/workflows/suite.yml
+    with:
+      suite: release
+
   # The jobs that run npm's packages have no right to publish.
   packages:
     runs-on: ubuntu-26.04
@@ -31,7 +40,6 @@ jobs:
             exit 1
           fi
       - run: npm ci
-      # This refuses a source that the gate's saved record does not show as passed.
       - run: npm run release
       - name: Take the release's text from the changelog
         run: |
@@ -69,7 +77,7 @@ jobs:
           path: docs/.vitepress/dist
 
   publish-packages:
-    needs: packages
+    needs: [ci, long, packages]
     runs-on: ubuntu-26.04
     timeout-minutes: 10
     permissions:

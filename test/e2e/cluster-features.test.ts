@@ -101,7 +101,7 @@ describe('the dashboard and the remote API', () => {
   });
 });
 
-/** These test the managers and the proxy, so the gate does not repeat them on another engine. */
+/** These test the managers and the proxy, so the release suite does not repeat them on another engine. */
 function anyEngineSteps(): void {
   describe('shoal status', () => {
     problemSteps(cluster);

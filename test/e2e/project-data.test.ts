@@ -98,7 +98,7 @@ function projectSteps(cluster: Cluster, release?: Release): void {
     };
   });
 
-  // CI runs the shared steps on a fresh deploy, and the gate on each upgraded one.
+  // CI runs the shared steps on a fresh deploy, and the release suite on each upgraded one.
   const hasSharedSteps = release !== undefined || !isLongRun;
   if (hasSharedSteps) {
     restartSteps(cluster);

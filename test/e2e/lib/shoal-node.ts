@@ -14,7 +14,7 @@ import { runCommand, type CommandResult, type DockerClient } from './clients.ts'
 const answerLimitMs = 120_000;
 /** Path of the `shoal` launcher in this checkout, which runs the sources. */
 export const sourceProgram: string = resolve(import.meta.dirname, '..', '..', '..', 'cli', 'shoal');
-/** The `shoal` under test. `test:hosts` and the gate name a built one, which starts with a fraction of the CPU time. */
+/** The `shoal` under test. `test:hosts` and the suites name a built one, which starts with a fraction of the CPU time. */
 export const shoalProgram: string = process.env['SHOAL_TEST_PROGRAM'] ?? sourceProgram;
 /** Programs that imitate the faults of other distributions' versions. */
 const wrappers = resolve(import.meta.dirname, '..', '..', 'testdata', 'programs');

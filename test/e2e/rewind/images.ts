@@ -15,7 +15,7 @@ export interface Server extends Pick<DebianImage, 'trees' | 'setup'> {
 }
 
 const debianVersion = await postgresVersion();
-/** `test/gate/run-file.sh` installs it. */
+/** `test/suites/run-file.sh` installs it. */
 const conda = realpathSync(`${import.meta.dirname}/../../../node_modules/.cache/postgresql`);
 
 /** The first has the shell and the tools of the Debian variant, and the second those of the Alpine variant. */

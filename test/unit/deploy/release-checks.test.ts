@@ -8,7 +8,6 @@ const ready = {
   lockedVersion: '0.10.0',
   changelog,
   changes: '',
-  hasPassedGate: true,
 };
 const edited = (from, to) => ({ changelog: changelog.replaceAll(from, to) });
 
@@ -25,7 +24,6 @@ test.each([
   ['lists no change', edited('- New.', '')],
   ['0.10.0 is already released', edited('0.9.0', '0.10.0')],
   ['uncommitted changes', { changes: ' M README.md\n' }],
-  ['has not passed the gate', { hasPassedGate: false }],
 ])('a release is refused: %s', (cause, change) => {
   expect(releaseErrors({ ...ready, ...change })).toEqual([expect.stringContaining(cause)]);
 });

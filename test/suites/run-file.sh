@@ -1,5 +1,5 @@
 #!/bin/sh
-# run-file.sh VARIANT FILE [VITEST OPTION...]: installs what the file and its variant need, and runs it. plan.ts names the variants.
+# run-file.sh VARIANT FILE [VITEST OPTION...]: installs what the file and its variant need, and runs it. The plain variant is `default`.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 . test/programs.sh
@@ -11,7 +11,7 @@ cache="$PWD/node_modules/.cache"
 
 # Two files may start at once, and only one may install.
 mkdir -p "$cache"
-exec 9>"$cache/gate.lock"
+exec 9>"$cache/install.lock"
 flock 9
 
 case $1 in test/integration/* | test/e2e/* | test/bench/*)
@@ -42,9 +42,11 @@ case $1 in test/e2e/rewind.* | test/e2e/postgres-upgrade.* | test/bench/backup/r
   ;;
 esac
 set -- vitest run --allowOnly=false --reporter=verbose --reporter=./test/reporter.ts "$@"
-[ "$variant" = current-engine ] || unset SHOAL_TEST_ENGINE SHOAL_TEST_CLIENT
+case $variant in current-engine | life-size) ;; *) unset SHOAL_TEST_ENGINE SHOAL_TEST_CLIENT ;; esac
 case $variant in
-current-engine)
+default) ;;
+current-engine | life-size)
+  [ "$variant" = current-engine ] || export SHOAL_BENCH_LIFE_SIZE=containerd
   [ -n "${SHOAL_TEST_ENGINE:-}" ] || sh test/unstable-programs.sh "$cache/engine" docker.io containerd runc tini-static
   [ -n "${SHOAL_TEST_CLIENT:-}" ] || from_conda docker docker-cli 29
   export SHOAL_TEST_ENGINE="${SHOAL_TEST_ENGINE:-$cache/engine/bin}"
@@ -59,6 +61,10 @@ current-restic)
   PATH="$cache/restic/bin:$PATH"
   ;;
 rust-coreutils) set -- sh test/with-rust-coreutils.sh "$@" ;;
+*)
+  loud "there is no variant $variant"
+  exit 1
+  ;;
 esac
 flock -u 9
 export SHOAL_TEST_TIER="$tier"
