@@ -23,7 +23,7 @@ describe('a simulated cluster does no harm to a Compose project', () => {
     await runWell(parseReplay(drawnSeed, {}));
   });
 
-  test.each(storedWalks)('$name', async (stored) => {
+  test.each(storedWalks)('$name', { tags: ['long'] }, async (stored) => {
     expect(await failuresOf(stored)).toEqual([]);
   });
 
@@ -36,7 +36,7 @@ describe('a simulated cluster does no harm to a Compose project', () => {
     expect(failures.filter((name) => name.includes(` ${fixed.invariant}:`))).toEqual([]);
   });
 
-  test('the stored walks reach every rare thing that is declared', () => {
+  test('the stored walks reach every rare thing that is declared', { tags: ['long'] }, () => {
     expect(ofCompose.filter((name) => !reached.has(name))).toEqual([]);
   });
 

@@ -97,4 +97,4 @@ export const runAlone: readonly string[] = [
 ];
 
 /** The tagged tests of these files build on their untagged ones. */
-export const runWhole: readonly string[] = ['integration/node/backup'];
+export const runWhole: readonly string[] = ['integration/node/backup', 'sim/*seeds'];

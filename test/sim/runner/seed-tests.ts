@@ -15,7 +15,7 @@ export async function runWell(replay: Replay): Promise<RunResult> {
 
 /**
  * Declares a simulation test for each seed, and one test that the seeds together reach all events
- * in `rareThings`. `set` overrides options, as `--set` does.
+ * in `rareThings`. CI runs only every third seed. `set` overrides options, as `--set` does.
  */
 export function testFixedSeeds(
   seeds: readonly number[],
@@ -24,11 +24,12 @@ export function testFixedSeeds(
 ): void {
   const seen = new Set<string>();
 
-  test.each(seeds)('fixed seed %i', async (seed) => {
-    for (const name of (await runWell(parseReplay(seed, { set }))).seen) seen.add(name);
-  });
+  for (const [index, seed] of seeds.entries())
+    test(`fixed seed ${seed}`, { tags: index % 3 === 0 ? [] : ['long'] }, async () => {
+      for (const name of (await runWell(parseReplay(seed, { set }))).seen) seen.add(name);
+    });
 
-  test('the fixed seeds reach every rare thing that is declared', () => {
+  test('the fixed seeds reach every rare thing that is declared', { tags: ['long'] }, () => {
     expect(rareThings.filter((name) => !seen.has(name))).toEqual([]);
   });
 }
