@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 
+import { SlowFirstSequencer } from './test/sequencer.ts';
 import { testFiles } from './test/tiers.ts';
 
 /** `quick`, `hosts` or `long`, set by test/run.sh. Without it vitest finds every file. */
@@ -57,7 +58,7 @@ function projectConfig(project: Project, include: string[]): TestProjectInlineCo
       ],
       pool: 'forks',
       // Modules hold no state, and loading them again for each file takes longer than the tests.
-      isolate: project.name !== 'unit',
+      isolate: !['unit', 'sim'].includes(project.name),
       testTimeout: project.testTimeoutMs,
       // A log of a run should show the whole difference.
       chaiConfig: { truncateThreshold: 0 },
@@ -71,6 +72,7 @@ export default defineConfig({
   test: {
     // vitest's default leaves one core idle, which is half of a small machine.
     maxWorkers: availableParallelism(),
+    sequence: { sequencer: SlowFirstSequencer },
     projects: projects.flatMap(projectConfigs),
     coverage: {
       provider: 'v8',
