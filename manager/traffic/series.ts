@@ -22,14 +22,9 @@ export class Series {
   #inFlight = 0;
   #hanging = 0;
   #webSockets = 0;
-  #longestWaitMs = 0;
 
   get isOpen(): boolean {
     return this.#inFlight + this.#webSockets > 0;
-  }
-
-  get longestWaitMs(): number {
-    return this.#longestWaitMs;
   }
 
   get lastMs(): number {
@@ -46,7 +41,6 @@ export class Series {
     this.#inFlight = report.inFlight;
     this.#hanging = report.hanging;
     this.#webSockets = report.webSockets;
-    this.#longestWaitMs = Math.max(this.#longestWaitMs, report.longestWaitMs);
     this.#thin(toMs);
   }
 

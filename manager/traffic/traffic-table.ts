@@ -1,9 +1,10 @@
-import type { NodeId, ServiceId } from '../../common/pure/ids.ts';
+import { asId, type NodeId, type ServiceId } from '../../common/pure/ids.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
 import type { TrafficReport } from '../../proto/gen/traffic.ts';
 import type { StoreView } from '../store/view.ts';
 import { NodeFigures } from './node-figures.ts';
+import { ServiceTotals } from './service-totals.ts';
 import {
   addFigures,
   noTraffic,
@@ -12,6 +13,7 @@ import {
   type TrafficGap,
   type TrafficQuery,
   type TrafficReading,
+  type TrafficTotals,
   type TrafficView,
 } from './traffic-view.ts';
 
@@ -28,9 +30,14 @@ export interface TrafficOrigin {
 /** The traffic that the nodes have reported. Every manager keeps one, so a new leader starts with recent figures. */
 export class TrafficTable implements TrafficView {
   readonly #nodes = new Map<NodeId, NodeFigures>();
+  readonly #totals = new Map<ServiceId, ServiceTotals>();
 
   /** @param report has passed `clampReport` */
   record({ nodeId, source }: TrafficOrigin, report: TrafficReport, nowMs: number): TrafficChange {
+    for (const one of report.versions) {
+      const serviceId = asId<'service'>(one.serviceId);
+      this.#totals.getOrInsertComputed(serviceId, () => new ServiceTotals()).add(one, nowMs);
+    }
     const node = this.#nodes.getOrInsertComputed(nodeId, () => new NodeFigures());
     return node.record(source, report, nowMs);
   }
@@ -42,11 +49,16 @@ export class TrafficTable implements TrafficView {
 
   /** Drops the figures of removed nodes and routes. */
   prune(view: StoreView): void {
+    const hasRoute = (id: ServiceId): boolean => view.service(id)?.current.spec.route !== undefined;
     for (const [nodeId, { services }] of this.#nodes) {
       if (view.node(nodeId) === undefined) this.#nodes.delete(nodeId);
-      for (const id of services.keys())
-        if (view.service(id)?.current.spec.route === undefined) services.delete(id);
+      for (const id of services.keys()) if (!hasRoute(id)) services.delete(id);
     }
+    for (const id of this.#totals.keys()) if (!hasRoute(id)) this.#totals.delete(id);
+  }
+
+  totals(serviceId: ServiceId): TrafficTotals {
+    return this.#totals.get(serviceId) ?? new ServiceTotals();
   }
 
   read(view: StoreView, query: TrafficQuery): TrafficReading {
@@ -55,18 +67,16 @@ export class TrafficTable implements TrafficView {
     invariant(isWindow || windowMs === Infinity, 'a traffic window must be one that is kept');
     const byVersion = new Map<number, TrafficFigures>();
     let lastActiveMs: number | undefined;
-    let longestWaitMs = 0;
     for (const node of this.#nodes.values()) {
       for (const { route, version, series } of node.services.get(serviceId)?.values() ?? []) {
         if (route !== (query.route ?? route) || versions?.(version) === false) continue;
         const figures = series.figures(node.endMs(nowMs), windowMs);
         byVersion.set(version, addFigures(byVersion.get(version) ?? noTraffic, figures));
         lastActiveMs = Math.max(lastActiveMs ?? -Infinity, series.isOpen ? nowMs : series.lastMs);
-        longestWaitMs = Math.max(longestWaitMs, series.longestWaitMs);
       }
     }
     const sum = [...byVersion.values()].reduce(addFigures, noTraffic);
-    return { sum, byVersion, lastActiveMs, longestWaitMs, ...this.#coverage(view, query) };
+    return { sum, byVersion, lastActiveMs, ...this.#coverage(view, query) };
   }
 
   #coverage(

@@ -53,7 +53,7 @@ export interface TrafficQuery {
   readonly route?: string | undefined;
   /** The time on the manager's monotonic clock, as in `DecideTime`. */
   readonly nowMs: number;
-  /** Above 0 and at most `trafficWindowMsMax`, or `Infinity` for the totals of all that this manager has heard. */
+  /** Above 0 and at most `trafficWindowMsMax`, or `Infinity` for the totals of each version. Their sum falls when an idle version or a node is dropped. */
   readonly windowMs: number;
   /** Selects the spec versions of tasks. A task keeps its version when only the replica count changes. */
   readonly versions?: (specVersion: number) => boolean;
@@ -76,8 +76,15 @@ export interface TrafficReading {
   readonly completeSinceMs: number | undefined;
   /** When the selected versions last had a request or anything open, also before the window. Undefined if this manager knows of none. */
   readonly lastActiveMs: number | undefined;
-  /** The longest time for which a request was held before it went to the selected versions, also before the window. */
-  readonly longestWaitMs: number;
+}
+
+/** All that one manager has heard of a service's requests. The counts never fall, so two readings give the requests between them. */
+export interface TrafficTotals extends Pick<
+  TrafficFigures,
+  'requests' | 'errors' | 'abandoned' | 'clientErrors'
+> {
+  /** The longest time for which a request was held, in the reports that came after `sinceMs` on the manager's monotonic clock. */
+  longestWaitMs(sinceMs: number): number;
 }
 
 /**
@@ -86,6 +93,7 @@ export interface TrafficReading {
  */
 export interface TrafficView {
   read(view: StoreView, query: TrafficQuery): TrafficReading;
+  totals(serviceId: ServiceId): TrafficTotals;
 }
 
 export function addFigures(left: TrafficFigures, right: TrafficFigures): TrafficFigures {

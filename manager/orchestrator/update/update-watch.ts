@@ -44,6 +44,7 @@ import {
   trafficWindowMsMax,
   type TrafficFigures,
   type TrafficReading,
+  type TrafficTotals,
   type TrafficView,
 } from '../../traffic/traffic-view.ts';
 import type { Disturbances } from '../verdict/disturbances.ts';
@@ -98,7 +99,7 @@ export class UpdateWatch {
       canary: hasCanary ? newCanary({ share: canaryShare, durationMs: canaryMs }) : undefined,
       startedAtMs: this.#now.clusterMs,
       term: this.#source.term,
-      offset: this.#count(Infinity),
+      offset: tallyOf(this.#totals),
     });
     return { ...status, traffic };
   }
@@ -110,7 +111,7 @@ export class UpdateWatch {
     const { term } = this.#source;
     if (traffic.term !== term) {
       const windowMs = Math.min(trafficWindowMsMax, this.#elapsedMs(traffic));
-      const offset = less(this.#count(Infinity), this.#count(windowMs));
+      const offset = less(tallyOf(this.#totals), tallyOf(this.#read(windowMs).sum));
       traffic = { ...traffic, term, offset: { ...offset, isIncomplete: true } };
     }
     if (hasOldTask && traffic.lastOld !== undefined)
@@ -135,9 +136,9 @@ export class UpdateWatch {
       0,
     );
     const unanswered = tally.unanswered + (traffic.fault === '' ? 0 : lost);
-    const { longestWaitMs: waitMs } = this.#read(Infinity, (one) => one >= status.specVersion);
+    const waitMs = this.#totals.longestWaitMs(this.#now.nowMs - this.#elapsedMs(traffic));
     const longestWaitMs = hasFeature(this.#view, 'plannedRestarts')
-      ? Math.max(Math.ceil(waitMs), traffic.tally?.longestWaitMs ?? 0)
+      ? Math.max(waitMs, traffic.tally?.longestWaitMs ?? 0)
       : 0;
     return { ...status, traffic: { ...traffic, tally: { ...tally, unanswered, longestWaitMs } } };
   }
@@ -311,7 +312,7 @@ export class UpdateWatch {
     const neededMs = isNewRoute ? 0 : this.#elapsedMs(traffic);
     const hasGap = completeSinceMs > this.#now.nowMs - neededMs + 1;
     const offset = traffic.offset ?? newRequestTally();
-    const { served, failed, unanswered, clientErrors } = less(this.#count(Infinity), offset);
+    const { served, failed, unanswered, clientErrors } = less(tallyOf(this.#totals), offset);
     const known = offset.isIncomplete ? traffic.tally : undefined;
     // A new leader may know of fewer requests than the update has already reported.
     return newRequestTally({
@@ -327,14 +328,8 @@ export class UpdateWatch {
     return Math.max(1, this.#now.clusterMs - startedAtMs);
   }
 
-  #count(windowMs: number): RequestTally {
-    const { requests, errors, abandoned, clientErrors } = this.#read(windowMs).sum;
-    return newRequestTally({
-      served: Math.max(0, Math.round(requests - errors - abandoned)),
-      failed: Math.round(errors),
-      unanswered: Math.round(abandoned),
-      clientErrors: Math.round(clientErrors),
-    });
+  get #totals(): TrafficTotals {
+    return this.#source.figures.totals(this.#service.id);
   }
 
   /** The new tasks' part of the tally. */
@@ -378,6 +373,16 @@ function errorsIn({ requests, errors, retried }: TrafficFigures): Sample {
 
 function isJudged({ updateState, traffic }: ServiceLifecycle): boolean {
   return updateState === UpdateState.updating && (traffic?.maxErrors ?? 1) < 1;
+}
+
+function tallyOf(counts: TrafficFigures | TrafficTotals): RequestTally {
+  const { requests, errors, abandoned, clientErrors } = counts;
+  return newRequestTally({
+    served: Math.max(0, Math.round(requests - errors - abandoned)),
+    failed: Math.round(errors),
+    unanswered: Math.round(abandoned),
+    clientErrors: Math.round(clientErrors),
+  });
 }
 
 function less(left: RequestTally, right: RequestTally): RequestTally {

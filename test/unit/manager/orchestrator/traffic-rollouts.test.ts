@@ -7,12 +7,14 @@ import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { endpointSetOf } from '../../../../manager/agents/dispatcher/endpoint-set.ts';
 import { TrafficTable } from '../../../../manager/traffic/traffic-table.ts';
+import { noTaskVersion } from '../../../../manager/traffic/traffic-view.ts';
 import { TaskState, UpdateState } from '../../../../proto/gen/objects.ts';
 import {
   newRouteSettings,
   NodeAvailability,
   UpdateFailureAction,
 } from '../../../../proto/gen/specs.ts';
+import { newVersionTraffic } from '../../../../proto/gen/traffic.ts';
 import { pickBackend } from '../../../../worker/dataplane/http/backend.ts';
 import { proxyRoutes } from '../../../../worker/dataplane/http/proxy-routes.ts';
 import { RouteTable } from '../../../../worker/dataplane/http/route-table.ts';
@@ -91,8 +93,8 @@ class Rig extends ReleasesRig {
     }
   }
 
-  noteWait(waitMs) {
-    this.#meter.counter(this.web.id, this.web.current.version).waited(waitMs);
+  noteWait(waitMs, version = this.web.current.version) {
+    this.#meter.counter(this.web.id, version).waited(waitMs);
   }
 
   #request(route) {
@@ -142,12 +144,18 @@ class Rig extends ReleasesRig {
 }
 
 describe('an update', () => {
-  test('gives the longest wait for its own tasks in its verdict', async () => {
+  test.each([
+    ['a new task took', undefined],
+    ['no task took', noTaskVersion],
+  ])('gives its own longest wait, of a request that %s', async (_, version) => {
     const rig = await Rig.start(1);
-    rig.noteWait(9000);
+    rig.noteWait(9000, version);
+    rig.load(1);
     const { Release } = await rig.start(project('web:e00', 1));
     rig.load(1);
-    rig.noteWait(2340);
+    rig.noteWait(2340, version);
+    rig.load(1);
+    rig.noteWait(1500);
     rig.load(60);
     expect((await rig.status(Release)).Traffic).toMatch(/0 failed; the longest wait was 2.4 s$/);
   });
@@ -181,6 +189,34 @@ describe('an update', () => {
     const { served, failed } = rig.seen;
     expect(rig.lifecycle.message).toBe(
       `update completed: ${served} requests served, ${failed} failed`,
+    );
+  });
+
+  test('has exact counts after more versions than a manager keeps figures of', async () => {
+    const rig = await Rig.start(1, judged, { perSecond: 14 });
+    for (let round = 1; round <= 35; round += 1) {
+      rig.seen = { served: 0, failed: 0 };
+      await rig.roll(`web:v${round}-e0`);
+      rig.end();
+      expect(rig.lifecycle.message, `update ${round}`).toBe(
+        `update completed: ${rig.seen.served} requests served, 0 failed`,
+      );
+      rig.load(2);
+    }
+  });
+
+  test('has exact counts although a node with earlier requests is removed meanwhile', async () => {
+    const rig = await Rig.start(1, judged);
+    const { id: serviceId, current } = rig.web;
+    const versions = [
+      newVersionTraffic({ serviceId, specVersion: current.version, requests: 9000 }),
+    ];
+    rig.traffic.record({ nodeId: 'removed', source: rig }, { versions }, rig.nowMs);
+    await rig.roll('web:v2-e0');
+    rig.traffic.prune(rig.view);
+    rig.end();
+    expect(rig.lifecycle.message).toBe(
+      `update completed: ${rig.seen.served} requests served, 0 failed`,
     );
   });
 
