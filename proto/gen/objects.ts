@@ -12946,7 +12946,7 @@ export interface RequestTally {
   readonly unanswered: number;
   /** Those of `served` that got a 4xx status. */
   readonly clientErrors: number;
-  /** The longest time for which a request was held until a new task took it. Needs the feature `plannedRestarts`. */
+  /** The longest time for which a request was held, however it ended. Needs the feature `plannedRestarts`. */
   readonly longestWaitMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -209,7 +209,7 @@ export interface VersionTraffic {
   readonly newlyStalled: number;
   /** `HttpRoute.name`. */
   readonly route: string;
-  /** The longest time for which a request was held before it went to a task of this version. */
+  /** The longest time for which a request was held, until a task took it, it failed, or its client left. */
   readonly longestWaitMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -63,7 +63,7 @@ export class VersionCounter {
     this.#changed();
   }
 
-  /** Notes for how long a request was held before it went to this version. */
+  /** Notes for how long a request has been held. */
   waited(waitMs: number): void {
     this.#longestWaitMs = Math.max(this.#longestWaitMs, waitMs);
   }

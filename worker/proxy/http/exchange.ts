@@ -441,8 +441,16 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   }
 
   #endHold(): void {
-    if (this.#isHeld) this.#context.held.delete(this.#forward.route.key, this);
+    if (!this.#isHeld) return;
+    this.#context.held.delete(this.#forward.route.key, this);
     this.#isHeld = false;
+    this.#noteWait();
+  }
+
+  /** A request that was held waits in the queue and for its connections, however it then ends. */
+  #noteWait(): void {
+    if (this.#heldSinceMs === undefined) return;
+    this.#counter?.waited(this.#context.clock.nowMs() - this.#heldSinceMs);
   }
 
   #setHanging(isHanging: boolean): void {
@@ -535,7 +543,6 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     if (backend === undefined) return false;
     this.#backend = backend;
     this.#countFor(backend.target.specVersion, nowMs);
-    if (this.#heldSinceMs !== undefined) this.#counter?.waited(nowMs - this.#heldSinceMs);
     const protocol =
       route.config.h2c && request.upgrade.toLowerCase() !== 'websocket' ? 'h2c' : 'http1';
     const pool = this.#context.backends.acquire(backend, protocol);
@@ -647,6 +654,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   #endDial(): void {
     this.#connecting = undefined;
     this.#context.deadlines.delete(this);
+    this.#noteWait();
   }
 
   /** Releases the backend and logs the request. */

@@ -50,6 +50,19 @@ it('answers the held requests at once when the successor fails', async () => {
   expect(clients.map(statuses)).toEqual([[503], [503]]);
 });
 
+it.each([
+  ['the successor fails', (stage) => stage.route([route([])])],
+  ['its client leaves', (_stage, client) => client.stream.destroy()],
+])('reports the wait of a held request when %s', async (_name, end) => {
+  await using stage = await start();
+  const client = await stage.send(post);
+  await stage.clock.advance(2_000);
+  await end(stage, client);
+  await stage.clock.advance(10);
+  const waits = (await versions(stage)).map(({ longestWaitMs }) => longestWaitMs);
+  expect(Math.max(...waits)).toBeCloseTo(2_000, -2);
+});
+
 it('releases no further request while the task has not accepted the previous one', async () => {
   await using stage = await start();
   for (let count = 0; count < 20; count += 1) await stage.send(head());
