@@ -1,5 +1,5 @@
 import { humanBytes } from '../../../common/pure/text/byte-size.ts';
-import { CronLabel, filesLabel } from '../../../common/pure/labels/labels.ts';
+import { CronLabel, filesLabel, VolumeLabel } from '../../../common/pure/labels/labels.ts';
 import { withShortDigest } from '../../../common/pure/images/image-reference.ts';
 import { routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
@@ -7,6 +7,7 @@ import {
   nodeAvailabilityName,
   nodeRoleName,
   portProtocolName,
+  UpdateOrder,
   type NodeSpec,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
@@ -51,8 +52,10 @@ export function serviceChanges(before: ServiceSpec, after: ServiceSpec): readonl
   const isInStack = after.labels.has(stackNamespaceLabel);
   const oldNames = namedOf(before, isInStack);
   const names = namedOf(after, isInStack);
-  const oldRest = restOf(before);
-  const rest = restOf(after);
+  // An order that follows from a new volume policy is no change of its own.
+  const hasNewPolicy = policyOf(before) !== policyOf(after);
+  const oldRest = restOf(hasNewPolicy ? withoutDerivedOrder(before) : before);
+  const rest = restOf(hasNewPolicy ? withoutDerivedOrder(after) : after);
   const wordOf = (field: string): string =>
     (isInStack ? composeKeys[field] : undefined) ??
     field.replaceAll(/[A-Z]/g, isInStack ? '_$&' : ' $&').toLowerCase();
@@ -193,6 +196,19 @@ function restOf(spec: ServiceSpec): Readonly<Record<string, unknown>> {
     rollbackSettings: rollback,
     endpointMode: endpoint?.mode ?? 0,
   };
+}
+
+function policyOf({ labels, volumes }: ServiceSpec): string {
+  return canonical([labels.get(VolumeLabel.policy), volumes?.isDeclared]);
+}
+
+/** A release derives `start-first` only for a service that would otherwise stop first. */
+function withoutDerivedOrder(spec: ServiceSpec): ServiceSpec {
+  if (spec.volumes?.isOrderDerived !== true) return spec;
+  const [update, rollback] = [spec.update, spec.rollback].map(
+    (config) => config && { ...config, order: UpdateOrder.stopFirst },
+  );
+  return { ...spec, update, rollback };
 }
 
 function forceOf({ task }: ServiceSpec): unknown {

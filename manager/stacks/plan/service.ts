@@ -19,6 +19,7 @@ import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { policyLabel } from '../../volumes/rules/policy.ts';
 import { isSameSpec } from '../../store/earlier-spec.ts';
 import {
   derivedChange,
@@ -275,7 +276,11 @@ export function shownChanges(before: ServiceSpec, after: ServiceSpec): readonly 
       task: { ...spec.task, container: { ...container, image, secrets, configs } },
     };
   };
-  const isChosen = after.volumes?.isDeclared === true && before.volumes?.isDeclared === false;
+  // A policy that the service had by default changes no label when the project declares it.
+  const isChosen =
+    after.volumes?.isDeclared === true &&
+    before.volumes?.isDeclared === false &&
+    before.labels.get(policyLabel) === after.labels.get(policyLabel);
   return [...serviceChanges(plain(before), plain(after)), ...(isChosen ? ['x-shoal.volumes'] : [])];
 }
 

@@ -155,4 +155,26 @@ describe('the plan', () => {
     expect(rig.named('web').current.spec.rollback.order).toBe(order);
     expect((await rig.plan(next, more)).Unchanged).toBe(true);
   });
+
+  test.for([
+    ['declares shared', {}, shared, ['x-shoal ~volumes']],
+    ['no longer declares shared', shared, {}, ['x-shoal ~volumes']],
+    ['declares the default', { scale: 2 }, { scale: 2, ...shared }, ['x-shoal.volumes']],
+    [
+      'declares shared and a delay',
+      {},
+      { ...shared, deploy: { update_config: { delay: '3s' } } },
+      ['x-shoal ~volumes', 'deploy.update_config changed'],
+    ],
+    [
+      'replaces the derived order',
+      shared,
+      { ...shared, ...stopFirst },
+      ['deploy.update_config changed', 'deploy.rollback_config changed'],
+    ],
+  ])('names each change once if the project %s', async ([, before, after, expected]) => {
+    const { rig } = await deployed(before);
+    const { Services } = await rig.plan(site(after), more);
+    expect(Services[0].Changes).toEqual(expected);
+  });
 });
