@@ -15,6 +15,8 @@ import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
 import { serveFakeEngine, type FakeDockerd } from '../../../lib/fakes/engine/serve.ts';
 
 const answerLimitMs = 60_000;
+/** Above Linux's highest pid. The daemon enters the network namespace of a container's process, which must not be a real one. */
+const impossiblePid = 2 ** 22 + 1;
 
 export interface Answer {
   readonly status: number;
@@ -98,6 +100,7 @@ export class MemberDaemon implements AsyncDisposable {
       clock: new NodeClock(),
       random: seededRandom(1),
       hostname: name,
+      firstPid: impossiblePid,
     });
     const dockerd = await serveFakeEngine(engine, join(directory, 'engine.sock'));
     const daemon = new MemberDaemon({ name, address, engine, directory, dockerd });

@@ -27,6 +27,7 @@ export interface ContainersOptions {
   readonly events: EventBus;
   readonly networks: FakeNetworks;
   readonly newId: () => string;
+  readonly firstPid: number;
   readonly onChange: (change: FakeContainerChange) => void;
 }
 
@@ -38,11 +39,12 @@ export class FakeContainers {
   readonly #options: ContainersOptions;
   readonly #byId = new Map<string, FakeContainer>();
   #sequence = 0;
-  #nextPid = 1000;
+  #nextPid: number;
   #nextPort = firstEphemeralPort;
 
   constructor(options: ContainersOptions) {
     this.#options = options;
+    this.#nextPid = options.firstPid;
   }
 
   all(): readonly FakeContainer[] {

@@ -45,6 +45,7 @@ export interface FakeEngineOptions {
   readonly plugins?: readonly ManagedPlugin[];
   readonly cpus?: number;
   readonly memoryBytes?: number;
+  readonly firstPid?: number;
 }
 
 /** Returns the error with which the engine refuses a call about a container or an image. `store` is the end of a pull, build or load. */
@@ -106,6 +107,7 @@ export class FakeEngine implements EngineApi {
       events: this.#events,
       networks: this.#networks,
       newId: this.#newId,
+      firstPid: options.firstPid ?? 1000,
       onChange: (change) => {
         for (const observe of this.#observers) observe(change);
       },
@@ -137,6 +139,10 @@ export class FakeEngine implements EngineApi {
 
   imageId(reference: string): string | undefined {
     return this.#localImage(reference)?.id;
+  }
+
+  registryDigest(reference: string): string | undefined {
+    return this.#image(reference)?.image.registryDigest;
   }
 
   refusal(...call: Parameters<EngineVeto>): Error | undefined {

@@ -126,6 +126,7 @@ const routes: readonly Route[] = [
     engine.inspectImage(part(parts), signal),
   ),
   { method: 'POST', path: /^\/images\/create$/, handle: pull },
+  { method: 'GET', path: /^\/distribution\/(.+)\/json$/, handle: distribution },
   get(/^\/networks$/, ({ engine, query, signal }) => engine.listNetworks(filtersOf(query), signal)),
   post(/^\/networks\/create$/, 201, ({ engine, body, signal }) =>
     engine.newNetwork(body as NetworkCreateBody, signal),
@@ -213,6 +214,12 @@ async function pull({ engine, query, headers, signal }: Call): Promise<FakeHttpR
     }
   }
   return { status: 200, headers: { 'content-type': 'application/json' }, body: body() };
+}
+
+async function distribution({ engine, parts }: Call): Promise<FakeHttpResponse> {
+  const digest = engine.registryDigest(part(parts));
+  if (digest === undefined) return json(404, { message: 'page not found' });
+  return json(200, { Descriptor: { digest }, Platforms: [{ os: 'linux', architecture: 'amd64' }] });
 }
 
 function progressLine({ status, id, current, total }: PullProgress): string {

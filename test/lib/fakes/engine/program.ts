@@ -56,6 +56,8 @@ export interface FakeImage {
    * pulled.
    */
   readonly isLocal?: boolean;
+  /** The digest that the image's registry has for its tag. Without it, `/distribution` does not know the image. */
+  readonly registryDigest?: string;
   /** The version of the database that its variables name, such as `Redis 8.6`. */
   readonly database?: string | undefined;
   /** The image's CPU architecture, as a GOARCH name; default `amd64`. */
