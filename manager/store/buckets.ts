@@ -78,6 +78,14 @@ export const routesKey = 'routes';
 /** Index key of the services that have a mount. It is not a bucket. */
 export const mountsKey = 'mounts';
 
+/** Index key of the services that have a mount with a template in its source. It is not a bucket. */
+export const templatedSourceKey = 'templated-source';
+
+/** Index key of the services that have a mount with this source. It is not a bucket. */
+export function mountSourceKey(source: string): string {
+  return source.includes('{{') ? templatedSourceKey : `source/${source}`;
+}
+
 /** Index key of the services that have a link of a placement group. It is not a bucket. */
 export const groupsKey = 'groups';
 

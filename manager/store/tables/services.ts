@@ -12,6 +12,7 @@ import {
   groupsKey,
   hubKey,
   linkKey,
+  mountSourceKey,
   mountsKey,
   nameKey,
   portsKey,
@@ -29,7 +30,7 @@ import { withRunTimes } from '../job.ts';
 import { portsLevel, specLevel } from './spec-level.ts';
 import { stackKey } from './stacks.ts';
 
-/** Index key of the services that have shares. It is not a bucket. */
+/** Index key of the services that share something of another service or of a container. It is not a bucket. */
 export const sharesKey = 'shares';
 
 /** A service's row holds its spec as revisions, which snapshots store as records of their own. */
@@ -98,10 +99,12 @@ export const services: TableDescription<ServiceRow, Service> = {
   keys: (row) => [
     nameKey(row.current.spec.name),
     stackKey(row.current.spec.labels.get(stackNamespaceLabel) ?? ''),
-    ...(row.current.spec.task?.container?.shares.length ? [sharesKey] : []),
+    ...(row.current.spec.task?.container?.shares.some(({ mode }) => mode === '')
+      ? [sharesKey]
+      : []),
     ...(publishesPorts(row) ? [portsKey] : []),
     ...(row.current.spec.route === undefined ? [] : [routesKey]),
-    ...((row.current.spec.task?.container?.mounts.length ?? 0) > 0 ? [mountsKey] : []),
+    ...mountKeys(row.current.spec),
     ...dependenciesOf(row.current.spec).map(({ name }) => dependentsKey(name)),
     ...groupKeys(row.current.spec),
   ],
@@ -145,6 +148,12 @@ export const services: TableDescription<ServiceRow, Service> = {
       ...(unknown && { unknown }),
     }),
 };
+
+function mountKeys({ task }: ServiceSpec): readonly string[] {
+  const mounts = task?.container?.mounts ?? [];
+  if (mounts.length === 0) return [];
+  return [mountsKey, ...new Set(mounts.map(({ source }) => mountSourceKey(source)))];
+}
 
 /** A one-off follows its service's group, and has no say in where that runs. */
 function groupKeys({ group, oneOff }: ServiceSpec): readonly string[] {

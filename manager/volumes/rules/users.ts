@@ -2,7 +2,8 @@ import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { MountType } from '../../../proto/gen/specs.ts';
 import { isEndedOneOff, shownSlot } from '../../specs/services/job.ts';
-import { mountsKey } from '../../store/buckets.ts';
+import { mountSourceKey, mountsKey, templatedSourceKey } from '../../store/buckets.ts';
+import { compareIds } from '../../store/order.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
@@ -52,9 +53,12 @@ function usesIn(view: StoreView, service: ServiceRow, slot: number): SlotUses {
 
 /** The services that may mount the volume, by their spec, for their image or through `volumes_from`. */
 export function possibleUsers(view: StoreView, name: string): readonly ServiceRow[] {
-  const bySpec = view
-    .rowsBy(Table.services, mountsKey)
-    .filter((one) => mayMount(one, name) && !isEndedOneOff(one));
+  // A host path may be part of any mount.
+  const keys = name.startsWith('/') ? [mountsKey] : [mountSourceKey(name), templatedSourceKey];
+  const bySpec = keys
+    .flatMap((key) => view.rowsBy(Table.services, key))
+    .filter((one) => !isEndedOneOff(one))
+    .toSorted(compareIds);
   const owner = slotOfImageVolume(view, name)?.service;
   const borrowers = sharingServices(view).filter(
     (one) =>

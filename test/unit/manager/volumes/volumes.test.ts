@@ -6,7 +6,7 @@ import { VolumeControl } from '../../../../manager/volumes/api/volume-control.ts
 import { putHome, putOperation } from '../../../../manager/volumes/rules/changes.ts';
 import { VolumeMoveControl } from '../../../../manager/volumes/moves/move-control.ts';
 import { splitHold } from '../../../../manager/volumes/rules/gate.ts';
-import { volumeRow } from '../../../../manager/volumes/rules/users.ts';
+import { possibleUsers, volumeRow } from '../../../../manager/volumes/rules/users.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
@@ -620,4 +620,16 @@ describe('a volume with a standby', () => {
     await expect(rig.remove('pg')).rejects.toThrow('it is busy');
     expect([rig.removed(), rig.row('pg').home.standby?.pairId]).toEqual([[], 'p']);
   });
+});
+
+test("a volume's possible users name it or have a template, in the order of their ids", () => {
+  const { fixture, service } = start({});
+  service('a', ['data-{{.Task.Slot}}']);
+  service('b', ['data', 'data-{{.Node.ID}}']);
+  service('c', ['other']);
+  service('d', ['data']);
+  const users = (name) => possibleUsers(fixture.view, name).map(({ id }) => id);
+  expect(users('data')).toEqual(['a', 'b', 'd']);
+  expect(users('data-1')).toEqual(['a', 'b']);
+  expect(users('/srv')).toEqual(['a', 'b', 'c', 'd']);
 });
