@@ -4,7 +4,7 @@ import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal, isUnplaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { Candidate } from './candidate.ts';
-import { FilterPipeline } from './filters/pipeline.ts';
+import { dependsOnLoad, FilterPipeline } from './filters/pipeline.ts';
 import { noLoad, withTasks } from './node-index.ts';
 import { demandOf } from './place-group.ts';
 import type { NodeScore } from './node-score.ts';
@@ -44,8 +44,9 @@ export function hasRoom(
 
 /** True when only the node's state could keep one more task of the service off it. A node without its engine reports no resources, so it may fit. */
 export function wouldFit(view: StoreView, { id, current }: ServiceRow, row: NodeRow): boolean {
-  const tasks = view.tasksOfNode(row.id).filter((task) => isPlaced(task) && !isTerminal(task));
   const demand = demandOf(view, id, current.spec);
+  const rivals = dependsOnLoad(demand) ? view.tasksOfNode(row.id) : [];
+  const tasks = rivals.filter((task) => isPlaced(task) && !isTerminal(task));
   const candidate = new Candidate(scoreOf(row, tasks, id), withTasks(noLoad, tasks), demand);
   const unknown = isDescribed(row) ? [] : ['resources', 'plugins', 'platform'];
   return new FilterPipeline(demand)

@@ -10,6 +10,13 @@ import { readyFilter } from './ready.ts';
 import { resourcesFilter } from './resources.ts';
 import { disputedFilter } from './disputed.ts';
 
+/** False if the dynamic filters admit the task whatever else runs on the node. */
+export function dependsOnLoad({ spec, hostPorts }: Demand): boolean {
+  const { nanoCpus = 0, memoryBytes = 0, genericResources = [] } = spec.reservations ?? {};
+  const reserves = nanoCpus > 0 || memoryBytes > 0 || genericResources.length > 0;
+  return reserves || hostPorts.length > 0 || (spec.placement?.maxReplicas ?? 0) > 0;
+}
+
 /**
  * Runs all scheduling filters in swarm mode's order, and counts how often each was the first to
  * reject a node.
