@@ -21,6 +21,7 @@ import { engineError, type EngineCall, type EngineTransport } from './transport.
 import { enginePullSilenceMs } from './limits.ts';
 import { isRegistryRefusal } from '../../pure/images/registry-auth.ts';
 import { awaitSignal } from '../../run/await-signal.ts';
+import { SecureContexts } from './registry-request.ts';
 import { listTags } from './registry-tags.ts';
 import { unlessCode } from '../../run/failures.ts';
 
@@ -38,6 +39,7 @@ export class EngineImageClient implements EngineImages {
   readonly #held = new HeldLayers();
   /** The listings in progress, which all stacks with the repository and the login share. */
   readonly #listings = new Map<string, Promise<readonly string[]>>();
+  readonly #contexts = new SecureContexts();
 
   constructor(transport: EngineTransport, byPush?: typeof exportByPush) {
     this.#byPush = byPush;
@@ -88,7 +90,7 @@ export class EngineImageClient implements EngineImages {
     const key = `${repositoryOf(image)} ${registryAuth}`;
     const list = async (limit: AbortSignal): Promise<readonly string[]> => {
       const config = member(await this.#get('/info', limit), 'RegistryConfig');
-      return await listTags({ image, registryAuth, config }, limit);
+      return await listTags({ image, registryAuth, config, contexts: this.#contexts }, limit);
     };
     const listing =
       this.#listings.get(key) ??

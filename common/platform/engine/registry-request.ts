@@ -3,6 +3,7 @@ import { lookup } from 'node:dns/promises';
 import { readdir, readFile } from 'node:fs/promises';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { BlockList, isIPv6 } from 'node:net';
+import type { SecureContext } from 'node:tls';
 import { member, textsOf } from './parse.ts';
 
 const responseBytesMax = 16 * 1024 * 1024;
@@ -13,6 +14,21 @@ export interface RegistryTrust {
   readonly isInsecure: boolean;
   /** The accepted root certificates. */
   readonly ca: readonly string[];
+  /** The TLS context of `ca`. */
+  readonly secureContext: SecureContext;
+}
+
+/** Keeps the last TLS context, because parsing the root certificates blocks the thread for tens of milliseconds. Most registries share them. */
+export class SecureContexts {
+  #last: { readonly roots: string; readonly context: SecureContext } | undefined;
+
+  async of(ca: readonly string[]): Promise<SecureContext> {
+    const { createSecureContext } = await import('node:tls');
+    const roots = ca.join();
+    if (this.#last?.roots !== roots)
+      this.#last = { roots, context: createSecureContext({ ca: [...ca] }) };
+    return this.#last.context;
+  }
 }
 
 export interface RegistryResponse {
@@ -26,6 +42,7 @@ export async function trustOf(
   host: string,
   config: unknown,
   certsDirectory: string,
+  contexts: SecureContexts,
 ): Promise<RegistryTrust> {
   const { getCACertificates } = await import('node:tls');
   const directory = `${certsDirectory}/${host}`;
@@ -33,22 +50,23 @@ export async function trustOf(
   const files = (await readdir(directory).catch(() => [])).filter((one) => one.endsWith('.crt'));
   const own = await Promise.all(files.map((one) => readFile(`${directory}/${one}`, 'utf8')));
   const ca = [...new Set([...getCACertificates(), ...getCACertificates('system'), ...own])];
+  const secureContext = await contexts.of(ca);
   const isSecure = member(member(member(config, 'IndexConfigs'), host), 'Secure');
-  if (isSecure !== undefined) return { isInsecure: isSecure === false, ca };
+  if (isSecure !== undefined) return { isInsecure: isSecure === false, ca, secureContext };
   const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');
   for (const range of textsOf(config, 'InsecureRegistryCIDRs')) {
     const [address = '', bits] = range.split('/');
     ranges.addSubnet(address, Number(bits), familyOf(address));
   }
   const { address } = await lookup(host.replace(/:\d+$/, '').replaceAll(/[[\]]/g, ''));
-  return { isInsecure: ranges.check(address, familyOf(address)), ca };
+  return { isInsecure: ranges.check(address, familyOf(address)), ca, secureContext };
 }
 
 /** Sends a GET, or a POST if there is a form. Follows no redirect. */
 export async function requestRegistry(
   url: URL,
   { authorization, form }: { readonly authorization?: string | undefined; readonly form?: string },
-  { isInsecure, ca }: RegistryTrust,
+  { isInsecure, ca, secureContext }: RegistryTrust,
   signal: AbortSignal,
 ): Promise<RegistryResponse> {
   if (url.protocol !== 'https:' && !isInsecure) throw new Error(`${url.origin} does not use HTTPS`);
@@ -60,7 +78,8 @@ export async function requestRegistry(
     ...(authorization && { authorization }),
     ...(form && { 'content-type': 'application/x-www-form-urlencoded' }),
   };
-  const tls = { ca: [...ca], rejectUnauthorized: !isInsecure };
+  // The agent tells its pooled connections apart by `ca`.
+  const tls = { ca: [...ca], secureContext, rejectUnauthorized: !isInsecure };
   const options = { method: form ? 'POST' : 'GET', headers, signal, timeout: silenceMs, ...tls };
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const sent = request(url, options, resolve).on('error', reject);

@@ -4,7 +4,12 @@ import { repositoryOf } from '../../pure/images/image-reference.ts';
 import { authJson, loginRegistryOf } from '../../pure/images/registry-auth.ts';
 import { tryParseJson } from '../../pure/text/json.ts';
 import { member, textOf, textsOf } from './parse.ts';
-import { requestRegistry, trustOf, type RegistryResponse } from './registry-request.ts';
+import {
+  requestRegistry,
+  SecureContexts,
+  trustOf,
+  type RegistryResponse,
+} from './registry-request.ts';
 
 /** Amazon ECR refuses larger pages. Quay sends 100 tags at most. */
 const pageSize = 1000;
@@ -19,11 +24,18 @@ export interface TagListing {
   /** The `RegistryConfig` of the engine's info. */
   readonly config: unknown;
   readonly certsDirectory?: string;
+  readonly contexts?: SecureContexts;
 }
 
 /** Returns all tags of an image's repository. @throws ShoalError `unavailable` unless the list is complete */
 export async function listTags(
-  { image, registryAuth, config, certsDirectory = '/etc/docker/certs.d' }: TagListing,
+  {
+    image,
+    registryAuth,
+    config,
+    certsDirectory = '/etc/docker/certs.d',
+    contexts = new SecureContexts(),
+  }: TagListing,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const registry = loginRegistryOf(image);
@@ -33,7 +45,7 @@ export async function listTags(
       ? `registry-1.docker.io/v2/${name.includes('/') ? name : `library/${name}`}`
       : name.replace('/', '/v2/');
   try {
-    const trust = await trustOf(registry, config, certsDirectory);
+    const trust = await trustOf(registry, config, certsDirectory, contexts);
     const send: Send = (to, extra) => requestRegistry(to, extra, trust, signal);
     const first = new URL(`https://${url}/tags/list?n=${pageSize}`);
     // Like the engine, this tries TLS first.

@@ -23,11 +23,13 @@ import { isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { seenDatabases } from '../../volumes/rules/databases/seen-databases.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
+import { SingleFlight } from '../../../common/run/single-flight.ts';
+import { digestOf } from '../../../common/pure/images/image-reference.ts';
 import type { Move } from './plan-update.ts';
 import type { NodeAccess } from '../../leader/node-step.ts';
 
 /** Undefined if no node says. */
-export async function runningBuild(
+async function runningBuild(
   nodes: NodeAccess,
   { row }: TagMember,
   task: TaskRow | undefined = sampleTasks(nodes.view, row)[0],
@@ -42,6 +44,23 @@ export async function runningBuild(
     imageOriginsClient(nodes.channelTo(task.nodeId)).readBuild(request, options),
     nodes.signal,
   );
+}
+
+/** Reads running builds, with one call for all services that are asked about at once and run the same digest on one architecture. */
+export class RunningBuilds {
+  readonly #flights = new SingleFlight<ImageBuild | undefined>();
+
+  async of(nodes: NodeAccess, member: TagMember): Promise<ImageBuild | undefined> {
+    const [task] = sampleTasks(nodes.view, member.row);
+    if (task === undefined) return undefined;
+    const image = imageOf(task.revision.spec);
+    const platform = nodes.view.node(task.nodeId)?.status.description?.platform;
+    // Without a digest, each container may run another image.
+    const key = digestOf(image) === '' ? task.id : `${image} ${platform?.architecture}`;
+    const read = (signal: AbortSignal): Promise<ImageBuild | undefined> =>
+      runningBuild({ ...nodes, signal }, member, task);
+    return await this.#flights.run(key, read, nodes.signal);
+  }
 }
 
 /** Pulls the image to the task's node. @throws ShoalError */

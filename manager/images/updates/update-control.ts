@@ -34,7 +34,7 @@ import { PlanLookups } from '../../stacks/plan/lookups.ts';
 import type { Planned } from '../../stacks/plan/plan.ts';
 import { Planner, type StackParts } from '../../stacks/plan/planner.ts';
 import { startRelease } from '../../stacks/release/staging.ts';
-import { runningBuild } from './compare-images.ts';
+import { RunningBuilds } from './compare-images.ts';
 import { findNewerTags } from './list-tags.ts';
 import {
   goalOfUpdate,
@@ -57,6 +57,7 @@ import { withVersionQuestions } from '../../stacks/plan/versions.ts';
 export class UpdateControl implements UpdateApi {
   readonly #parts: StackParts;
   readonly #planner: Planner;
+  readonly #builds = new RunningBuilds();
 
   constructor(parts: StackParts) {
     this.#parts = parts;
@@ -225,7 +226,7 @@ export class UpdateControl implements UpdateApi {
     const nodes = nodesOf(this.#parts, context);
     const mask = context.scope && foreignNameMask({ view: nodes.view, scope: context.scope });
     const describe = async (group: TagGroup, member: TagMember): Promise<ServiceImage> => {
-      const builtMs = parseRfc3339((await runningBuild(nodes, member))?.created ?? '') ?? 0;
+      const builtMs = parseRfc3339((await this.#builds.of(nodes, member))?.created ?? '') ?? 0;
       // A reproducible build has a fixed date, such as 1970 or 1980.
       const BuiltAt = builtMs > 1e12 ? formatRfc3339(builtMs) : undefined;
       const { Reason, ...image } = serviceImage(nodes.view, group, member);

@@ -1,5 +1,5 @@
 // `shoal outdated`, `shoal stack update` and the schedules of `x-shoal.updates`.
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { expendableOn } from '../../../../manager/stacks/checkpoints/rules/retention.ts';
@@ -30,6 +30,14 @@ describe('outdated', () => {
     });
     expect(rig.lookups).toEqual(['db:1', 'app:1']);
     await expect(rig.updateImages({ Services: ['fixed'] })).rejects.toThrow('given by its digest');
+  });
+
+  test('reads the build of one digest once for all its services', async () => {
+    await rig.schedule({ web: { image: 'app:1' }, worker: { image: 'app:1' }, db: {} });
+    const answerCall = vi.spyOn(rig, 'answerCall');
+    const images = await rig.api.updates.list(rig.caller.context, 'shop');
+    expect(images.filter(({ BuiltAt }) => BuiltAt)).toHaveLength(3);
+    expect(answerCall).toHaveBeenCalledTimes(2);
   });
 
   test.each([

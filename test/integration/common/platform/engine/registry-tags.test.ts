@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 
+import { SecureContexts } from '../../../../../common/platform/engine/registry-request.ts';
 import { listTags } from '../../../../../common/platform/engine/registry-tags.ts';
 import { encodeRegistryAuth } from '../../../../../common/pure/images/registry-auth.ts';
 import { newerTags } from '../../../../../common/pure/images/tag-versions.ts';
@@ -149,7 +150,7 @@ test("a real registry needs its login, and a certificate that the engine's setti
   );
   for (const tag of tags) await mkdir(join(stored, tag), { recursive: true });
 
-  const secure = { config: {}, certsDirectory: folder.path };
+  const secure = { config: {}, certsDirectory: folder.path, contexts: new SecureContexts() };
   await expect(list(address, secure)).rejects.toThrow('self-signed certificate');
   const named = { IndexConfigs: { [address]: { Secure: false } } };
   expect(await list(address, { config: named })).toHaveLength(5000);
