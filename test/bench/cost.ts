@@ -17,6 +17,11 @@ export async function cpuMicros(pid: number): Promise<number> {
   return nanos / 1000;
 }
 
+/** CPU time of a process's main thread so far, in microseconds. */
+export async function mainThreadMicros(pid: number): Promise<number> {
+  return Number((await readFile(`/proc/${String(pid)}/schedstat`, 'utf8')).split(' ')[0]) / 1000;
+}
+
 /** Proportional set size of a process, in kB. */
 export async function pssKb(pid: number): Promise<number> {
   const text = await readFile(`/proc/${String(pid)}/smaps_rollup`, 'utf8');

@@ -7,13 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 
-import { ApiClient } from '../../cli/platform/api-client.ts';
-import { systemClock } from '../../cli/platform/system-clock.ts';
-import { buildProgram } from '../../cli/program.ts';
-import type { Host } from '../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { inspect } from '../soak/samples.ts';
+import { runInProcess } from './cli/in-process.ts';
 import { installClient } from './cli/install.ts';
 import { metricsOf } from './cluster/daemon-metrics.ts';
 
@@ -26,28 +23,6 @@ const growthMebibytesMax = 5;
 const stacks = 50;
 const previews = 10;
 const clients = 16;
-
-/** Runs the client in this process, because starting it would cost more than a release. */
-async function shoal(host: Host, ...args: readonly string[]): Promise<void> {
-  let text = '';
-  const out = (more: string) => void (text += more);
-  using api = new ApiClient({ host: `unix://${host.node.socketPath}` }, out);
-  const context = {
-    api,
-    clock: systemClock,
-    out,
-    err: out,
-    sinks: { out: { isTerminal: false }, err: { isTerminal: false } },
-    terminal: { isInteractive: () => false },
-    openScreen: () => undefined,
-    variable: () => undefined,
-  };
-  const run = (_, body) => body(context, AbortSignal.timeout(120_000));
-  const outcome = await buildProgram({ run, out, err: out }).run(args).catch(String);
-  // Networks that are created at once conflict over their subnets.
-  if (String(outcome).includes('too many concurrent changes')) return await shoal(host, ...args);
-  if (outcome !== 0) throw new Error(`shoal ${args.join(' ')}: ${text}${outcome}`);
-}
 
 function project(name: string, image: string, round: number, hasTask: boolean): object {
   const base = { image, restart: 'always', environment: { VERSION: String(round) } };
@@ -84,7 +59,7 @@ test("a manager's heap levels off", { timeout: 1_800_000 }, async () => {
     await mkdir(join(directory, name), { recursive: true });
     for (const one of ['key', 'page']) await writeFile(join(directory, name, one), name + round);
     await writeFile(file, JSON.stringify(project(name, bed.image, round, hasTask)));
-    await shoal(host, 'deploy', name, '-f', file, '--yes', ...flags);
+    await runInProcess(host.node.socketPath, 'deploy', name, '-f', file, '--yes', ...flags);
   };
   const heaps: number[] = [];
   for (let round = 1; round <= rounds; round += 1) {
@@ -98,7 +73,7 @@ test("a manager's heap levels off", { timeout: 1_800_000 }, async () => {
       }
     };
     await Promise.all(Array.from({ length: clients }, client));
-    await shoal(host, 'status');
+    await runInProcess(host.node.socketPath, 'status');
     const snapshot = snapshots && round % 10 === 0 ? join(snapshots, `${round}.heapsnapshot`) : '';
     const { main, consensus } = await inspect(host, host.node.pid, snapshot);
     heaps.push(main);

@@ -34,6 +34,7 @@ done`;
 export async function startFleet(
   count: number,
   stack: AsyncDisposableStack,
+  flags: Readonly<Record<string, string>> = daemonFlags,
 ): Promise<readonly MemberDaemon[]> {
   await removeLeftovers();
   stack.use(await raiseSharedLimits(count));
@@ -59,9 +60,7 @@ export async function startFleet(
     const launcher = join(folder, name);
     const script = `#!/bin/sh\nexec ${host.inside.join(' ')} '${program}' "$@"\n`;
     await writeFile(launcher, script, { mode: 0o755 });
-    const daemon = stack.use(
-      await MemberDaemon.start(name, addressOf(number), launcher, daemonFlags),
-    );
+    const daemon = stack.use(await MemberDaemon.start(name, addressOf(number), launcher, flags));
     daemon.engine.addImage({ reference: fleetImage });
     daemons[number - 1] = daemon;
     if (number % 10 === 0 || number === count) progress(`daemon ${String(number)} answers`);
