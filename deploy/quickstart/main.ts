@@ -160,7 +160,7 @@ function printNext(settings: Settings, { port, hasCounter }: Demo): void {
     ...(hasCounter ? withCounter : []),
     [
       `kill -9 ${String(daemonPid(settings) ?? 'PID')}; curl ${url}`,
-      'even without the daemon; npm start brings it back',
+      'the demo answers without the daemon; npm start restarts that',
     ],
     [`${command} join-token worker`, 'what another machine needs to join'],
     [`${command} status`, 'all of it on one page'],

@@ -6,7 +6,7 @@ services:
   web:
     image: shoal-demo:3
     command: web
-    scale: 3
+    deploy: { replicas: 3, endpoint_mode: vip }
     ports: ['${DEMO_PORT}:8080']
     environment:
       COUNTER_HOST: counter
