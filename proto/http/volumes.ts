@@ -253,7 +253,7 @@ export function standbyStateText({
   Check,
 }: VolumeStandbyInfo): string {
   const progress = State === 'resyncing' && ResyncPercent !== undefined ? ` ${ResyncPercent}%` : '';
-  const doubt = Check === undefined || Check.State === 'trusted' ? '' : `, ${Check.State}`;
+  const doubt = Check.State === 'trusted' ? '' : `, ${Check.State}`;
   return State + progress + doubt + (HoldsWrites === true ? ', holds writes' : '');
 }
 
@@ -261,8 +261,7 @@ export function standbyStateText({
 export function standbyCheckText(
   { Check, Size }: VolumeStandbyInfo,
   ago: string | undefined,
-): string | undefined {
-  if (Check === undefined) return undefined;
+): string {
   if (Check.State === 'different') return 'the copies differ';
   const { ComparedBytes } = Check;
   const running =

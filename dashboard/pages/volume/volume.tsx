@@ -140,12 +140,7 @@ function StandbyCard({
               <div class="detail">{Reason}</div>
             </>
           ),
-          Compared:
-            Check?.VerifiedAt === undefined ? (
-              Check && 'Never'
-            ) : (
-              <TimeAgo time={Check.VerifiedAt} />
-            ),
+          Compared: Check.VerifiedAt === undefined ? 'Never' : <TimeAgo time={Check.VerifiedAt} />,
           Reserved: `${bytes(Size)} on each node`,
           Used: UsedPercent === undefined ? undefined : `${UsedPercent}%`,
         }}

@@ -273,7 +273,12 @@ test.each([
 
 test('a standby shows its node, its resync and the copy that it has replaced', async () => {
   const json = volumeNamed('paired');
-  const figures = { Size: 2 ** 30, UsedPercent: 25, ResyncPercent: 40 };
+  const figures = {
+    Size: 2 ** 30,
+    UsedPercent: 25,
+    ResyncPercent: 40,
+    Check: { State: 'trusted' },
+  };
   json.Standby = { NodeID: 'n3', Node: 'three', State: 'resyncing', Reason: markup, ...figures };
   const Kept = { ID: 'a', Path: `/var/lib/docker/shoal/standby/${'a'.repeat(25)}/image` };
   json.Copies.push({ ...json.Copies[0], State: 'stale', Kept });

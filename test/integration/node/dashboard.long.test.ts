@@ -386,7 +386,7 @@ test("a stack's images are checked, and an update sends back what its plan has s
   await dialog.getByRole('button', { name: 'Update' }).click();
   await dialog.waitFor({ state: 'detached' });
   expect(requests).toEqual([
-    { Services: ['api'], PlanOnly: true },
+    { Services: ['api'], PlanOnly: true, KnowsConsent: true },
     { Services: ['api'], ...sealed, Answers: ['major/api'] },
   ]);
   await page.unrouteAll();

@@ -156,7 +156,7 @@ function standbyFacts(
   return [
     ['Standby', standbyText(volume) + (Reason === undefined ? '' : `: ${Reason}`)],
     ...(failover === undefined ? [] : [['Failed over', failover] as const]),
-    ...(compared === undefined ? [] : [['Compared', compared] as const]),
+    ['Compared', compared],
     ['Reserved', `${humanBytes(Size)} on each node${used}`],
   ];
 }
