@@ -60,10 +60,8 @@ test.for<Loss>(['killed', 'cut off'])(
   },
 );
 
-test.runIf(swarmModeRounds > 0)(
-  'Docker swarm mode on the same hosts',
-  { timeout: limitMs },
-  async () => {
+if (swarmModeRounds > 0)
+  test('Docker swarm mode on the same hosts', { timeout: limitMs }, async () => {
     await Promise.all(bed.hosts.map(async (host) => await host.kill()));
     const swarm = await Swarm.form(swarmMode, bed.hosts);
     for (const loss of ['killed', 'cut off'] as const) {
@@ -73,5 +71,4 @@ test.runIf(swarmModeRounds > 0)(
         `swarm mode, leader ${loss}: median ${median(times).toFixed(0)} ms, ${ratio.toFixed(0)} x as long`,
       );
     }
-  },
-);
+  });

@@ -24,7 +24,7 @@ interface ShoalSubject extends HttpSubject {
 
 const never = new AbortController().signal;
 /**
- * The search path for the proxies, including the folder where `npm run test:long` installs Traefik.
+ * The search path for the proxies, including the folder where `npm run test:suite` installs Traefik.
  */
 const path = `${process.env['PATH']}:${join(import.meta.dirname, '../../../node_modules/.cache/traefik/bin')}`;
 const haproxyHead = `global
