@@ -265,6 +265,35 @@ describe('TLS', () => {
     );
   });
 
+  it('drops the held POSTs of clients that have timed out', async () => {
+    const arrived = [];
+    await using late = await startHttpTasks(1, ({ url }, response) => {
+      arrived.push(url);
+      response.end();
+    });
+    await using own = await HttpStage.start();
+    const holds = { tls: true, holdsRequests: true };
+    await own.certify([shop]);
+    await own.route([
+      routeTo('shop.test', { port: 80, backends: [] }, holds),
+      routeTo('plain.test', { port: 80, backends: [] }, { holdsRequests: true }),
+    ]);
+    // With `Expect`, the body follows the head in a packet of its own.
+    const delays = ['', '-H Expect:100-continue --expect100-timeout 0.1'];
+    const lines = [
+      `--connect-to ::127.0.0.1:${own.httpPort} http://plain.test/`,
+      `--connect-to ::127.0.0.1:${own.httpsPort} --http1.1 https://shop.test/`,
+      `--connect-to ::127.0.0.1:${own.httpsPort} --http2 https://shop.test/`,
+    ].flatMap((target) => delays.map((delay) => `-sk --noproxy * -m 1 -d x ${target} ${delay}`));
+    const runs = lines.map((line) => promisify(execFile)('curl', line.trim().split(' ')));
+    const timedOut = lines.map(() => ({ reason: { code: 28 } }));
+    expect(await Promise.allSettled(runs)).toMatchObject(timedOut);
+    await expect.poll(async () => (await own.daemon.client.stats(never)).heldRequests).toBe(0);
+    await own.route([routeTo('shop.test', late, holds), routeTo('plain.test', late)]);
+    await own.ask('plain.test', { path: '/next' });
+    expect(arrived).toEqual(['/next']);
+  });
+
   it('uses a renewed certificate for new connections and keeps the open ones', async () => {
     const before = stage.http2('shop.test');
     await askHttp2(before, { ':authority': 'shop.test' });

@@ -193,8 +193,10 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   /** Called when no more of the request is at hand for now. */
   flushRequest(): void {
     if (this.#isOver) return;
-    const canSend = this.#attempt?.flush() ?? false;
-    this.#pauseClient(!canSend && this.#body?.hasEnded === false);
+    // A paused HTTP/1.1 connection does not report that it was closed, so a small body is read while the request waits.
+    const readsAhead = this.#forward.request.version !== '2' && this.#body?.hasRoom === true;
+    const mayRead = this.#attempt?.flush() ?? readsAhead;
+    this.#pauseClient(!mayRead && this.#body?.hasEnded === false);
   }
 
   clientDrained(): void {
@@ -207,7 +209,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   /** The client has stopped sending. It may still wait for the response, but more likely it has left. */
   clientHalfClosed(): void {
     this.#isClientHalfClosed = true;
-    this.#noteGivingUp();
+    // Its sender has probably timed out, and may send the request again.
+    if (this.#awaitsTask()) this.#dropClient();
+    else this.#noteGivingUp();
   }
 
   /** Ends the exchange because the client's connection or stream has closed. */
@@ -242,10 +246,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
 
   sweep(nowMs: number): void {
     const idleMs = this.#idle.at(nowMs);
-    if (this.#isClientHalfClosed && !this.#isClientBlocked && idleMs >= httpHalfClosedMs) {
-      this.clientLeft();
-      this.#client.abort();
-    }
+    if (this.#isClientHalfClosed && !this.#isClientBlocked && idleMs >= httpHalfClosedMs)
+      this.#dropClient();
     if (this.#isHeld && this.#hasWaitedOut(nowMs)) this.#refuseHeld(notReady);
     this.#check?.sweep(nowMs);
     if (this.#check !== undefined && this.#status === 0) return;
@@ -420,9 +422,21 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     const nowMs = clock.nowMs();
     this.#heldSinceMs ??= nowMs;
     if (this.#counter === undefined) this.#countFor(0, nowMs);
-    if (this.#hasWaitedOut(nowMs)) this.#refuseHeld(notReady);
+    if (this.#isClientHalfClosed) this.#dropClient();
+    else if (this.#hasWaitedOut(nowMs)) this.#refuseHeld(notReady);
     else if (held.add(route.key, this, request)) this.#isHeld = true;
     else this.#refuseHeld(tooManyHeld);
+  }
+
+  /** True from the hold of the request, or of its login check, until a task has accepted the connection for it. */
+  #awaitsTask(): boolean {
+    if (this.#check !== undefined) return this.#check.#awaitsTask();
+    return this.#isHeld || (this.#heldSinceMs !== undefined && this.isDialing);
+  }
+
+  #dropClient(): void {
+    this.clientLeft();
+    this.#client.abort();
   }
 
   #hasWaitedOut(nowMs: number): boolean {

@@ -9,7 +9,7 @@ export const httpHoldMs = 60_000;
 export const maxHeldRequests = 2_000;
 const maxHeldBytes = 67_108_864;
 const heldRoutes = 4;
-/** The most of a body that reaches the proxy while it does not read from the client: two reads, or the window of an HTTP/2 stream. */
+/** The most of a body that reaches the proxy while the request waits: what it reads ahead and one more read, or the window of an HTTP/2 stream. */
 const http1BodyBytes = 131_072;
 const http2BodyBytes = 1_048_576;
 /** Interval at which one waiting request of each route tries the tasks. */

@@ -26,7 +26,11 @@ export class RequestBody {
     return this.#pieces !== undefined;
   }
 
-  /** @param attempt undefined while connecting. The bytes are then kept whatever their size, so the caller must pause the client. */
+  get hasRoom(): boolean {
+    return this.#keptBytes < maxHttpRetryBodyBytes;
+  }
+
+  /** @param attempt undefined while connecting. The bytes are then kept whatever their size, so the caller must pause the client without `hasRoom`. */
   add(bytes: Uint8Array, attempt: Attempt | undefined): void {
     this.#pieces?.push(bytes);
     this.#keptBytes += bytes.length + pieceOverheadBytes;

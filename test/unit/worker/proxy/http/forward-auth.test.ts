@@ -220,6 +220,14 @@ it('wakes a sleeping login service, and then the site', async () => {
   expect(stage.task.text).toMatch(/remote-user: ann.*body$/s);
 });
 
+it('drops the request of a visitor who closes while the login service wakes', async () => {
+  await using stage = await start(admit, [guarded(), login([], { holdsRequests: true })]);
+  (await stage.send(head('POST /'))).stream.end();
+  await stage.clock.advance(1000);
+  await stage.route([guarded(), login()]);
+  expect(tasksOf(stage)).toEqual([]);
+});
+
 it('ends the check of a visitor who leaves', async () => {
   await using stage = await start('');
   (await stage.send(head())).stream.destroy();

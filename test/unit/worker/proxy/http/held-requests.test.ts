@@ -4,7 +4,7 @@ import { newProxyCertificates } from '../../../../../proto/gen/node.ts';
 import { newRouteGuards } from '../../../../../proto/gen/specs.ts';
 import { proxyConnections } from '../../../../../worker/proxy/connection-metrics.ts';
 import { httpHoldMs, maxHeldRequests } from '../../../../../worker/proxy/http/held-requests.ts';
-import { head, never, route, Stage, statuses } from './stage.ts';
+import { head, never, ok, route, Stage, statuses } from './stage.ts';
 
 const holding = (tasks, fields = {}) => [route(tasks, { holdsRequests: true, ...fields })];
 const post = `${head('POST /', 'Content-Length: 5')}order`;
@@ -41,6 +41,45 @@ it('sends a held request once when the restart ends, and reports its wait', asyn
   expect([statuses(client), stage.arrivals.length]).toEqual([[200], 1]);
   const waits = (await versions(stage)).map(({ longestWaitMs }) => longestWaitMs);
   expect(Math.max(...waits)).toBeCloseTo(2_000, -2);
+});
+
+it.each([
+  ['with its head', [post]],
+  ['later', [post.slice(0, -5), 'ord', 'er']],
+])('drops a held request whose client closes, if the body came %s', async (_name, pieces) => {
+  await using stage = await start();
+  const client = await stage.send('');
+  for (const piece of pieces) await stage.say(client, piece);
+  client.stream.end();
+  await stage.clock.advance(1_000);
+  await stage.route([route([1])]);
+  expect([stage.arrivals, client.isClosed]).toEqual([[], true]);
+});
+
+it.each([
+  ['before it is held', [2], 0],
+  ['between two attempts', [], 100],
+])('drops a request whose client closes %s', async (_name, tasks, delayMs) => {
+  await using stage = await start(tasks);
+  stage.network.cut('node', 'task2');
+  const client = await stage.send(post);
+  await stage.route(holding([2]));
+  await stage.clock.advance(delayMs);
+  client.stream.end();
+  await stage.clock.advance(3_000);
+  await stage.route([route([1])]);
+  expect([stage.arrivals, client.isClosed]).toEqual([[], true]);
+});
+
+it('answers a client that half-closes after a task has got its held request', async () => {
+  await using stage = await start();
+  stage.answer = () => undefined;
+  const client = await stage.send(post);
+  await stage.route([route([1])]);
+  client.stream.end();
+  await stage.clock.advance(1_000);
+  await stage.say(stage.task, ok);
+  expect(statuses(client)).toEqual([200]);
 });
 
 it('answers the held requests at once when the successor fails', async () => {
