@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 
+import { setBackupRepository } from './lib/backup-repository.ts';
 import { Cluster } from './lib/project-cluster.ts';
 import { Traffic } from './lib/traffic.ts';
 import { deploy, writeProject } from './site-deploys/site.ts';
@@ -15,7 +16,7 @@ function project(version: number, keys: object = {}): object {
     environment: { VERSION: String(version), GRACEFUL: '1', START_DELAY_MS: '300' },
     volumes: ['data:/data'],
     'x-shoal': { route: { host: 'notes.test', port: 80 } },
-    deploy: { update_config: { monitor: '1s' } },
+    deploy: { update_config: { monitor: '1s' }, labels: { 'shoal.backup.mode': 'stop' } },
     ...keys,
   };
   return { services: { web }, volumes: { data: {} } };
@@ -26,7 +27,19 @@ async function otherNode(): Promise<string> {
   return host.name === 'n1' ? 'n2' : 'n1';
 }
 
-test('ten deploys, a move, a drain and a restart fail no request, and repeat none', async () => {
+/** Runs `compose restart` while the command has stopped the task. */
+async function restartDuring(line: string): Promise<void> {
+  const { id } = await cluster.container('notes_web');
+  await using command = cluster.start(line);
+  const hasStopped = async (): Promise<boolean> =>
+    (await cluster.containers('notes_web')).every((one) => one.id !== id);
+  await expect.poll(hasStopped, { timeout: 90_000, interval: 50 }).toBe(true);
+  await cluster.must('shoal compose restart', 'notes');
+  expect({ code: await command.exit(), stderr: command.stderr }).toMatchObject({ code: 0 });
+}
+
+test('deploys, rollbacks, moves, a backup, a drain and restarts fail no request, and repeat none', async () => {
+  await setBackupRepository(cluster.bed.host(1));
   expect((await deploy(cluster, 'notes', project(0))).stdout).toContain('succeeded');
   const { outside: inside } = cluster.bed;
   await using traffic = new Traffic(
@@ -42,6 +55,12 @@ test('ten deploys, a move, a drain and a restart fail no request, and repeat non
     expect(stdout).toMatch(/requests wait for the new task .*"volumes: shared"/);
     expect(stdout).toMatch(/succeeded.* served, 0 failed; the longest wait was [\d.]+ s/);
   }
+  const exitsAtOnce = { environment: { EXIT_AFTER_MS: '0', EXIT_CODE: '1' } };
+  for (const broken of [{ entrypoint: ['/bin/nope'] }, exitsAtOnce])
+    expect(await deploy(cluster, 'notes', project(10, broken))).toMatchObject({ code: 3 });
+  await writeProject(cluster, 'notes', project(10));
+  await restartDuring('shoal volume backup notes_data');
+  await restartDuring(`shoal volume move notes_data ${await otherNode()}`);
   const drained = await otherNode();
   await cluster.must(`shoal volume move notes_data ${drained}`);
   await cluster.must('shoal compose restart', 'notes');
@@ -56,7 +75,7 @@ test('ten deploys, a move, a drain and a restart fail no request, and repeat non
   await host.dockerOfEngine('cp', `${id}:/data/notes`, cluster.path('arrived'));
   const arrived = (await cluster.must('sort -n arrived')).trim().split('\n').map(Number);
   expect(arrived).toEqual(Array.from({ length: requests }, (_, at) => at));
-}, 480_000);
+}, 600_000);
 
 test('with volumes: shared, the new task starts first', async () => {
   const shared = { 'x-shoal': { route: { host: 'notes.test', port: 80 }, volumes: 'shared' } };

@@ -53,6 +53,8 @@ async function script(world: World): Promise<void> {
   const front = { ...site(4), deploy: { update_config: { order: 'stop-first' } } };
   expect(await deploy({ ...moved, front })).toEqual([true, 'version 3', 'version 4']);
   expect(await shoal('compose -p shop restart', { ...moved, front })).toEqual([true, 'version 4']);
+  const broken = { ...front, ...site(5, 'crashes') };
+  expect(await deploy({ ...moved, front: broken })).toEqual([false, 'version 4']);
   expect((await shoal('stack rm shop')).at(-1)).toBe('refused');
 }
 

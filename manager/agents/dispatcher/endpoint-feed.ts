@@ -15,7 +15,8 @@ import { isSameMember } from '../../specs/nodes/floating.ts';
 import { affectsNames } from '../../stacks/release/rules/reserved-names.ts';
 import { affectsRoutes } from '../../stacks/release/rules/reserved-routes.ts';
 import { hasSameDeadTasks } from '../../store/node-status.ts';
-import { servicesOfStack } from '../../stacks/rules/stack.ts';
+import { isPaused } from '../../orchestrator/update/update-status.ts';
+import { activeRelease, servicesOfStack } from '../../stacks/rules/stack.ts';
 
 /**
  * The key for the topology in an endpoint feed. Every other key is a service id or an attachment
@@ -34,6 +35,10 @@ export function endpointFeed(view: () => StoreView): Feed<string> {
       for (const id of setsOn(view(), asId<'node'>(event.key))) feed.add(id);
     if (event.table === Table.maintenances || opensOrClosesCopy(event) || mayEndRestart(event))
       for (const { id } of servicesOfStack(view(), event.key)) feed.add(id);
+    // Requests wait for a paused update only as long as its release may roll it back.
+    if (event.table === Table.stacks && activeRelease(event.before) !== undefined)
+      for (const { id, lifecycle } of servicesOfStack(view(), event.key))
+        if (isPaused(lifecycle)) feed.add(id);
     if (affectsRoutes(event) || affectsNames(event)) feed.add(reservedKey);
     return keyOf(event);
   });
@@ -91,7 +96,8 @@ function isSameService(before: ServiceRow | undefined, after: ServiceRow | undef
     return false;
   if (before?.current.spec.route !== undefined) {
     if (trialVersion(before.lifecycle) !== trialVersion(after?.lifecycle)) return false;
-    // A successor that cannot be placed ends a planned restart.
+    // A planned restart ends with its update, or with a successor that cannot be placed.
+    if (before.lifecycle?.updateState !== after?.lifecycle?.updateState) return false;
     if (before.placement !== after?.placement) return false;
   }
   if (before?.current === after?.current) return true;

@@ -1,5 +1,5 @@
 // What a proxy is told while a route has no task, and what the plan says about that.
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 
 import { endpointFeed } from '../../../../manager/agents/dispatcher/endpoint-feed.ts';
 import { endpointSetOf } from '../../../../manager/agents/dispatcher/endpoint-set.ts';
@@ -7,7 +7,7 @@ import { settingsOf } from '../../../../manager/orchestrator/update/update-confi
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { putOperation } from '../../../../manager/volumes/rules/changes.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
-import { NodeAvailability, UpdateOrder } from '../../../../proto/gen/specs.ts';
+import { NodeAvailability, UpdateFailureAction, UpdateOrder } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const { NodeState, TaskState, VolumeOperationKind, VolumeOperationState } = objects;
@@ -43,17 +43,30 @@ const command = (rig, Verb) =>
   rig.api.stacks.command(rig.caller, 'shop', { Verb, Waves: [[rig.named('web').id]] });
 const drain = (rig, id) => rig.nodeSpec(id, { availability: NodeAvailability.drain });
 
-function backUp(rig) {
+function setBackup(rig, state) {
   const kind = VolumeOperationKind.operationBackup;
-  for (const state of [
-    VolumeOperationState.operationStopping,
-    VolumeOperationState.operationDone,
-  ]) {
-    const operation = objects.newVolumeOperation({ id: 'backup', kind, state });
-    rig.fixture.change({ ops: [putOperation('data', operation)] });
-    rig.run(5000);
-  }
+  const operation = objects.newVolumeOperation({ id: 'backup', kind, state });
+  rig.fixture.change({ ops: [putOperation('data', operation)] });
+  rig.run(5000);
 }
+
+function backUp(rig) {
+  setBackup(rig, VolumeOperationState.operationStopping);
+  setBackup(rig, VolumeOperationState.operationDone);
+}
+
+/** Updates the service outside a release, as `docker service update` does. */
+function update(rig, change) {
+  const { id, current } = rig.named('web');
+  return rig.api.updateService(rig.caller.context, id, current.version, change(current.spec), {});
+}
+
+const labelled = ({ labels }) => new Map([...labels, ['team', 'a']]);
+const withImage = (image, failureAction) => (spec) => ({
+  ...spec,
+  task: { ...spec.task, container: { ...spec.task.container, image } },
+  update: { ...spec.update, failureAction },
+});
 
 describe('requests', () => {
   const withoutData = { volumes: [] };
@@ -74,10 +87,75 @@ describe('requests', () => {
     expect(seen).toEqual(['served', 'held', 'served']);
   });
 
-  test('get 503 once the successor has failed, and wait again during the rollback', async () => {
+  test.for([
+    ['a release', (rig) => rig.deploy(site({ image: 'web:crash' }), more)],
+    ['an update', (rig) => update(rig, withImage('web:crash', UpdateFailureAction.updateRollback))],
+  ])('wait until %s that fails is rolled back', async ([, act]) => {
     const { rig, seen } = await deployed();
-    await rig.deploy(site({ image: 'web:crash' }), more);
-    expect(seen).toEqual(['served', 'held', '503', 'held', 'served']);
+    await act(rig);
+    rig.run(10_000);
+    expect(seen).toEqual(['served', 'held', 'served']);
+  });
+
+  test.for(['updatePause', 'updateContinue'])(
+    'get 503 once an update with %s has failed',
+    async (action) => {
+      const { rig, seen } = await deployed();
+      await update(rig, withImage('web:crash', UpdateFailureAction[action]));
+      rig.run(10_000);
+      expect(seen).toEqual(['served', 'held', '503']);
+    },
+  );
+
+  test('get 503 once the rollback has failed too', async () => {
+    const { rig, seen } = await deployed();
+    rig.crashes = () => true;
+    await rig.deploy(site(changed), more);
+    expect(seen).toEqual(['served', 'held', '503']);
+  });
+
+  test('wait throughout a restart during a backup', async () => {
+    const { rig, seen } = await deployed();
+    setBackup(rig, VolumeOperationState.operationStopping);
+    await command(rig, 'restart');
+    rig.run(5000);
+    setBackup(rig, VolumeOperationState.operationDone);
+    expect(seen).toEqual(['served', 'held', 'served']);
+  });
+
+  describe.for([
+    ['a restart', (rig) => command(rig, 'restart')],
+    ['a backup', backUp],
+    ['an update', (rig) => update(rig, withImage('web:2', UpdateFailureAction.updatePause))],
+  ])('wait if the start after %s', ([, first]) => {
+    test.for([
+      ['a restart', (rig) => command(rig, 'restart')],
+      ['a backup', backUp],
+      ['a release', (rig) => rig.start(site(changed), more)],
+      ['a new label', (rig) => update(rig, (spec) => ({ ...spec, labels: labelled(spec) }))],
+    ])('meets %s', async ([, second]) => {
+      const { rig, seen } = await deployed();
+      const noStart = vi.spyOn(rig, 'identify').mockReturnValue(false);
+      for (const act of [first, second]) {
+        await act(rig);
+        rig.run(5000);
+      }
+      expect(seen).toEqual(['served', 'held']);
+      noStart.mockRestore();
+      rig.run(10_000);
+      expect(seen).toEqual(['served', 'held', 'served']);
+    });
+  });
+
+  test('wait during compose start, although the old task is not deleted yet', async () => {
+    const { rig, seen } = await deployed();
+    rig.silentNodes = ['n1', 'n2'];
+    setBackup(rig, VolumeOperationState.operationStopping);
+    for (const verb of ['stop', 'start']) {
+      await command(rig, verb);
+      rig.run(1000);
+    }
+    expect(seen).toEqual(['served', 'held', '503', 'held']);
   });
 
   test('get 503 once no node can take the successor', async () => {
