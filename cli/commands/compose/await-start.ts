@@ -1,8 +1,8 @@
 import type { ServiceCondition } from '../../../proto/http/conditions.ts';
-import { hasReached } from '../../../proto/http/stop-start.ts';
+import { hasReached, hasStopMark } from '../../../proto/http/stop-start.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { listTasks } from '../resources.ts';
+import { getService, listTasks } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
 import type { StackService } from './find-stack.ts';
@@ -19,7 +19,7 @@ interface Start {
   readonly stopped: readonly Sidecar[];
 }
 
-/** Waits for services that were started outside a release. @throws CliError if one fails, or is late */
+/** Waits for services that were started outside a release. @throws CliError if one fails, is stopped, or is late */
 export async function awaitServices(
   context: CommandContext,
   { services, goal, untilMs, stopped }: Start,
@@ -35,6 +35,10 @@ export async function awaitServices(
       const condition = conditions.find((one) => one.ID === ID);
       if (condition === undefined) throw new CliError(printable(`${Name} was removed`));
       const { State, Cause } = condition;
+      if (Cause === 'scaled-to-zero' && hasStopMark((await getService(context, ID, signal))?.Spec))
+        throw new CliError(
+          printable(`a later command has stopped ${Name}: see "shoal compose ps -a"`),
+        );
       if (hasReached(condition, goal)) continue;
       result = undefined;
       const advice = Cause === 'not-listening' ? sidecarAdvice(Name, stopped) : undefined;

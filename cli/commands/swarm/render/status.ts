@@ -67,6 +67,7 @@ export function renderStatus(status: StatusView): string {
     status.isRehearsal === true ? rehearsalNote : '',
     status.services.length === 0 ? '' : renderServices(status),
     status.services.map(canaryNote).join(''),
+    status.services.map(restartNote).join(''),
     (status.maintenance ?? []).map(maintenanceText).join(''),
     renderProblems(status),
     helpHint(status.problems),
@@ -144,6 +145,14 @@ function renderServices({ services, nodes, tasks, folded = [] }: StatusView): st
 function canaryNote({ name, updateState, updateMessage }: ServiceView): string {
   if (updateState !== 'updating' || !updateMessage.endsWith(untilPromotedText)) return '';
   const note = `The canary of ${name} waits for you: run "shoal service promote ${name}", or cancel it with "shoal service rollback ${name}".`;
+  return `${printable(note)}\n`;
+}
+
+/** The gap of an update that stops first is no problem yet, but its users notice it. */
+function restartNote({ name, updateState, status }: ServiceView): string {
+  const isUpdating = updateState === 'updating' || updateState === 'rollback_started';
+  if (!isUpdating || status?.running !== 0 || status.desired === 0) return '';
+  const note = `${name} is being updated, and no task of it runs yet: see "shoal explain ${name}".`;
   return `${printable(note)}\n`;
 }
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { awaitServices } from '../../../../cli/commands/compose/await-start.ts';
+import { VerbLabel } from '../../../../common/pure/labels/labels.ts';
 
 test.each([
   ['stopped on request', undefined, 'not-listening', ''],
@@ -16,4 +17,19 @@ test.each([
   await expect(awaitServices(context, start, new AbortController().signal)).rejects.toThrow(
     `web is not ready in time: waits${wanted}; see`,
   );
+});
+
+test('a start fails if another command stops the service, but not for zero replicas', async () => {
+  const condition = { ID: 's', State: 'ready', Cause: 'scaled-to-zero' };
+  const start = { services: [{ ID: 's', Name: 'web' }], goal: 'ready', untilMs: 0, stopped: [] };
+  const startWith = (Labels) => {
+    const call = async ({ path }) =>
+      path.endsWith('/conditions') ? [condition] : { ID: 's', Spec: { Labels } };
+    const context = { api: { call }, clock: { nowMs: () => 0 }, openScreen: () => undefined };
+    return awaitServices(context, start, new AbortController().signal);
+  };
+  await expect(startWith({ [VerbLabel.stopped]: 'true' })).rejects.toThrow(
+    'a later command has stopped web',
+  );
+  await expect(startWith({})).resolves.toBeUndefined();
 });

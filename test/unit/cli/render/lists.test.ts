@@ -168,6 +168,16 @@ test('status shows the images that run and the problems, and stays one screen', 
   await expectGolden(text, 'cli/status-problems.txt');
 });
 
+test.each([
+  ['updating', 0, true],
+  ['updating', 1, false],
+  ['completed', 0, false],
+])('status of an update that is %s with %i tasks has a note: %s', (updateState, running, has) => {
+  const web = readService(serviceJson({ id: 's1', name: 'web', replicas: 1, running }));
+  const text = renderStatus({ ...healthy, services: [{ ...web, updateState }] });
+  expect(text.includes('web is being updated, and no task of it runs yet')).toBe(has);
+});
+
 test("status does not take the daemon's version for that of an engine that is down", () => {
   const info = readInfo({ ...infoJson(), Driver: '' });
   expect(renderStatus({ ...healthy, info })).toContain('Engine    unavailable\n');
