@@ -59,6 +59,8 @@ function projectConfig(project: Project, include: string[]): TestProjectInlineCo
       pool: 'forks',
       // Modules hold no state, and loading them again for each file takes longer than the tests.
       isolate: !['unit', 'sim'].includes(project.name),
+      // Node.js runs the sources itself. Vite's loader would turn each use of an import into a slow property access.
+      experimental: { viteModuleRunner: !['unit', 'sim'].includes(project.name) },
       testTimeout: project.testTimeoutMs,
       // A log of a run should show the whole difference.
       chaiConfig: { truncateThreshold: 0 },
