@@ -27,9 +27,9 @@ const options = { socketPath: process.argv[2], path: '/services?status=true', se
 request(options, (answer) => answer.pipe(process.stdout)).end();
 `;
 
-async function timeRun(file: string, args: readonly string[], host: string): Promise<number> {
+async function timeRun(file: string, args: readonly string[], daemon: FakeDaemon): Promise<number> {
   const start = performance.now();
-  const env = { PATH: '/usr/bin:/bin', SHOAL_HOST: host };
+  const env = { PATH: '/usr/bin:/bin', HOME: daemon.folder, SHOAL_HOST: daemon.host };
   const child = spawn(file, [...args], { env, stdio: ['ignore', 'ignore', 'inherit'] });
   await once(child, 'close');
   expect(child.exitCode).toBe(0);
@@ -57,7 +57,7 @@ test('a verb takes at most twice the time of node -e 0, and that of its request'
   for (let round = 0; round < rounds; round += 1) {
     for (const name of ['nothing', 'request', 'verb'] as const) {
       const [file, args] = programs[name];
-      times[name].push(await timeRun(file, args, daemon.host));
+      times[name].push(await timeRun(file, args, daemon));
     }
   }
   const nothingMs = shortest(times.nothing);
