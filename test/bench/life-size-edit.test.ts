@@ -80,7 +80,7 @@ async function timeCompose({ variant, cluster, edits, compose }: Run, filled: Pr
 async function timeShoal(run: Run, name: string, way: Way): Promise<void> {
   const { variant, cluster, edits, summary, compose } = run;
   const deploy = (change: Change, ...flags: readonly string[]) => {
-    const command = ['shoal', 'deploy', '--yes', ...edits.files, ...flags];
+    const command = ['shoal', 'deploy', '--yes', '--verbose', ...edits.files, ...flags];
     return edits.deploy(change, way, command, cluster.bed.host(1).address);
   };
   const measure = (row: string, change: Change, ...flags: readonly string[]) =>

@@ -19,7 +19,7 @@ export type Marks = Partial<Record<(typeof phases)[number] | 'all', Counters>>;
 /** What changes: a variable of the site, a line of its source, or that line on a client that has no cache. */
 export type Change = 'variable' | 'line' | 'rebuild';
 
-/** The first such line of `shoal deploy` ends the phase. */
+/** The first such line of `shoal deploy --verbose` ends the phase. */
 const endLines = {
   inputs: /^building /,
   plan: /^\S web /,
