@@ -69,7 +69,7 @@ test('transactions with and without the key', async () => {
   const before = await run(1);
   await addKey();
   const withKey = await run(2);
-  await shop.deploy();
+  await shop.deploy(undefined, '--yes --accept rewind/db');
   const slots = () => shop.sql('select count(*) from pg_replication_slots');
   await expect.poll(slots, { timeout: 60_000 }).toBe('0');
   const after = await run(1);
