@@ -10,7 +10,7 @@
  *
  * `SHOAL_BENCH=full` goes up to a million tasks, or to the counts in `SHOAL_BENCH_TASKS`
  * (`10000,100000`). `SHOAL_BENCH_MANAGERS=1` runs one manager that a second joins, so that each has
- * a CPU on a two-core machine. Results are in docs/development/benchmarks.md.
+ * a CPU on a two-core machine.
  */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';

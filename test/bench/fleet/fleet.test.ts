@@ -1,6 +1,6 @@
 /**
  * Kills the leader of many real daemons over fake engines. `SHOAL_BENCH=full` runs 100 daemons (or
- * `SHOAL_BENCH_DAEMONS`) with ten tasks each. docs/development/benchmarks.md has the method.
+ * `SHOAL_BENCH_DAEMONS`) with ten tasks each.
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

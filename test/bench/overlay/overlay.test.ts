@@ -1,6 +1,6 @@
 /**
  * An overlay network on three real hosts: throughput through a VIP against the task's own address, and the time until an endpoint change
- * has reached every node's kernel and DNS, with few and with many services. The figures stand in docs/development/benchmarks.md.
+ * has reached every node's kernel and DNS, with few and with many services.
  */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
