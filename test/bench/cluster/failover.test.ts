@@ -15,7 +15,7 @@ import { measureFailover, type Loss } from './failover.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const rounds = isFull ? 10 : 1;
-const swarmModeRounds = isFull ? 3 : 0;
+const swarmModeRounds = isFull ? 3 : 1;
 const limitMs = 1_800_000;
 /**
  * Target failover times in milliseconds. A single round on a busy machine only catches gross
@@ -60,15 +60,14 @@ test.for<Loss>(['killed', 'cut off'])(
   },
 );
 
-if (swarmModeRounds > 0)
-  test('Docker swarm mode on the same hosts', { timeout: limitMs }, async () => {
-    await Promise.all(bed.hosts.map(async (host) => await host.kill()));
-    const swarm = await Swarm.form(swarmMode, bed.hosts);
-    for (const loss of ['killed', 'cut off'] as const) {
-      const times = await timesOf(swarm, loss, swarmModeRounds);
-      const ratio = median(times) / (mediansMs.get(loss) ?? Number.NaN);
-      console.log(
-        `swarm mode, leader ${loss}: median ${median(times).toFixed(0)} ms, ${ratio.toFixed(0)} x as long`,
-      );
-    }
-  });
+test('Docker swarm mode on the same hosts', { timeout: limitMs }, async () => {
+  await Promise.all(bed.hosts.map(async (host) => await host.kill()));
+  const swarm = await Swarm.form(swarmMode, bed.hosts);
+  for (const loss of ['killed', 'cut off'] as const) {
+    const times = await timesOf(swarm, loss, swarmModeRounds);
+    const ratio = median(times) / (mediansMs.get(loss) ?? Number.NaN);
+    console.log(
+      `swarm mode, leader ${loss}: median ${median(times).toFixed(0)} ms, ${ratio.toFixed(0)} x as long`,
+    );
+  }
+});

@@ -4,6 +4,7 @@ import { grpcStatusIn, isGrpc } from '../../dataplane/http/grpc-status.ts';
 import { unknownLength } from '../../dataplane/http/header-fields.ts';
 import { refusal, type LocalResponse } from '../../dataplane/http/local-response.ts';
 import { outcomeOf, type Outcome } from '../../dataplane/http/path-memory.ts';
+import { isRepeatable } from '../../dataplane/http/repeatable.ts';
 import type { ResponseHead } from '../../dataplane/http/response-head.ts';
 import { readTicket, ticketCount, ticketLines } from '../../dataplane/http/rollout-cookie.ts';
 import type { Forward } from '../../dataplane/http/router.ts';
@@ -51,15 +52,6 @@ export const httpStreamIdleMs = 3_600_000;
 /** Idle timeout of a request whose client has closed its sending side. */
 export const httpHalfClosedMs = 10_000;
 
-/** The idempotent methods (RFC 9110, section 9.2.2), which may be sent again after a task has received them. */
-const repeatable: ReadonlySet<string> = new Set([
-  'GET',
-  'HEAD',
-  'OPTIONS',
-  'TRACE',
-  'PUT',
-  'DELETE',
-]);
 const responseFaults: Readonly<Partial<Record<AttemptFailure, string>>> = {
   invalid: 'the task sent a malformed response',
   oversized: 'the task sent response headers that are too large',
@@ -703,9 +695,4 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
       limit: this.#hasTimedOut ? routeLabel(timeoutLabel, route.config.name) : undefined,
     });
   }
-}
-
-/** A login check changes nothing, whatever its method. */
-function isRepeatable({ request, isLoginCheck }: Forward): boolean {
-  return isLoginCheck ?? repeatable.has(request.method);
 }
