@@ -64,7 +64,7 @@ export async function openDashboard(
   return page;
 }
 
-/** Loads the dashboard anew at a page, and returns the milliseconds until it is complete. */
+/** Reloads the dashboard at a page, and returns the milliseconds until it is complete. */
 export async function timePage(page: Page, fragment: string): Promise<number> {
   await page.evaluate(`history.replaceState(null, '', '#/${fragment}')`);
   await page.reload({ waitUntil: 'commit' });
