@@ -41,13 +41,14 @@ export function queueSteps(cluster: Cluster): void {
       ),
     );
   const enqueue = () => ask('rpush queue $(seq 100)');
-  /** Runs a command, and returns the volumes of which it warns. */
-  const lacking = async (line: string) => {
+  const run = async (line: string) => {
     const output = await cluster.must(`${line} 2>&1`, 'jobs');
     console.log(`$ ${line}\n${output}`);
     expect(output).not.toContain('hush');
-    return output.match(/\S+(?= may LACK)/g) ?? [];
+    return output;
   };
+  /** Runs a command, and returns the volumes of which it warns. */
+  const lacking = async (line: string) => (await run(line)).match(/\S+(?= may LACK)/g) ?? [];
 
   beforeAll(async () => {
     await cluster.pushImages({ redis });
@@ -85,11 +86,16 @@ export function queueSteps(cluster: Cluster): void {
       'mkdir ../queues; shoal volume repository set "$(realpath ../queues)"',
       'jobs',
     );
-    expect(await lacking('shoal volume backup jobs_closed')).toEqual(['jobs_closed']);
+    const closed = await run('shoal volume backup jobs_closed');
+    expect(closed).toContain('stopped and started again: Redis or Valkey saves only when it stops');
+    expect(closed).not.toContain('may LACK');
     expect(await lacking('shoal volume backup jobs_secret')).toEqual([]);
     await ask('flushall');
-    await cluster.must('shoal volume restore --yes jobs_secret');
-    await expect.poll(() => ask('get last'), { timeout: 60_000 }).toEqual(['', 'stored', '', '']);
+    for (const name of ['secret', 'closed'])
+      await cluster.must(`shoal volume restore --yes jobs_${name}`);
+    await expect
+      .poll(() => ask('get last'), { timeout: 60_000 })
+      .toEqual(['', 'stored', 'stored', '']);
     for (const stack of ['copy', 'jobs'])
       await cluster.must(`shoal stack rm ${stack} --volumes --yes`);
   });
