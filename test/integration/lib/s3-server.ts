@@ -8,6 +8,8 @@ import { eventually } from '../../e2e/lib/shoal-node.ts';
 import { endOf } from './processes.ts';
 
 const keys = { accessKey: 'test-key', secretKey: 'test-secret' };
+/** Runs `weed` with `$0` as its /tmp, where its sockets have fixed names. The program itself may be in /tmp. */
+const withOwnTmp = 'cd "$(dirname "$(command -v weed)")"; mount --bind "$0" /tmp; exec ./weed "$@"';
 
 export interface S3Server extends AsyncDisposable {
   /** An empty bucket, as restic names it. */
@@ -30,14 +32,15 @@ export async function startS3(inside: readonly string[], address: string): Promi
   );
   const flags = [
     `-ip=${address}`,
-    `-dir=${directory}`,
+    '-dir=/tmp',
     '-master.telemetry=false',
     '-master.volumeSizeLimitMB=1024',
     '-volume.max=30',
     '-s3',
-    `-s3.config=${directory}/s3.json`,
+    '-s3.config=/tmp/s3.json',
   ];
-  const [program = '', ...args] = [...inside, 'weed', 'server', ...flags];
+  const weed = ['unshare', '--mount', 'sh', '-ec', withOwnTmp, directory];
+  const [program = '', ...args] = [...inside, ...weed, 'server', ...flags];
   const child = spawn(program, args, { stdio: 'ignore' });
   started.defer(async () => {
     child.kill('SIGKILL');
