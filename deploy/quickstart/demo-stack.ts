@@ -21,7 +21,9 @@ const preferredPort = 8080;
 export async function deployDemo(settings: Settings): Promise<Demo> {
   const envFile = join(settings.dataRoot, 'demo.env');
   if (!existsSync(envFile)) {
-    const text = `DEMO_PORT=${await choosePort()}\nDEMO_TOKEN=${randomBytes(16).toString('hex')}\n`;
+    const token = randomBytes(16).toString('hex');
+    // Without a value here, a deploy would ask once the shell no longer sets DEMO_WORD.
+    const text = `DEMO_PORT=${await choosePort()}\nDEMO_TOKEN=${token}\nDEMO_WORD=visit\n`;
     writeFileSync(envFile, text, { mode: 0o600 });
   }
   const problem = await overlayProblem(settings);

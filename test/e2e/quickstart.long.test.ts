@@ -104,6 +104,7 @@ test('starts a two-tier stack, changes no task when run again, keeps its count i
   expect(third).toContain('release 2 of demo succeeded');
   const counts = [...third.matchAll(/: guest (\d+),/g)].map(([, text]) => Number(text));
   expect(counts.map((later) => later > count)).toEqual([true, true, true]);
+  expect(outputOf(await run('start.sh'))).toContain('release 3 of demo succeeded');
 
   // On a slow machine, the kill above interrupts an export, which leaves such a tag.
   await docker(engine.socketPath, `tag ${demoImage} 127.0.0.1:40000/shoal-export:${Date.now()}`);
