@@ -15,6 +15,7 @@ import type { StoreView } from '../../store/view.ts';
 import { outageMs } from '../../traffic/route-judge.ts';
 import { boundUses } from '../../volumes/rules/mounts.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
+import { bestComeback } from './comeback.ts';
 import { idOf, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 import { isStalled } from '../../lifecycle/node-health.ts';
 import { runtimeDependencies } from '../../stacks/rules/compose-dependencies.ts';
@@ -49,10 +50,11 @@ const ofCopies: Rule = (one, scope) => {
   return absenceOf([nodeId, standby?.nodeId ?? ''], one, scope);
 };
 
-/** After a failure, the volume's problem leads, because its remedy starts the services again. */
-const ofCopiesInMaintenance: Rule = (one, scope) => {
+/** After a failure, a volume's problem leads if its remedy starts the services again. */
+const ofHome: Rule = (one, scope) => {
   const cause = ofCopies(one, scope);
-  return cause?.kind === 'maintenance' ? cause : undefined;
+  const row = volumeRow(scope.view, one.subject.ID);
+  return cause?.kind !== 'maintenance' && row && bestComeback(scope.view, row) ? undefined : cause;
 };
 
 /** For problems that have many causes other than a node. */
@@ -116,7 +118,7 @@ const rules: Readonly<Partial<Record<ProblemKind, Rule>>> = {
   'rollback-image-missing': ofAnyNode,
   'files-missing': ofAnyNode,
   'global-service-empty': ofAnyNode,
-  'volume-home-unavailable': ofCopiesInMaintenance,
+  'volume-home-unavailable': ofHome,
   'volume-waiting': (one, scope) => ofCopies(one, scope) ?? ofDrainedHome(one, scope),
   'volume-writes-held': ofCopies,
   'standby-behind': ofCopies,

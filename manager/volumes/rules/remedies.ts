@@ -62,7 +62,7 @@ export function chooseCopy(view: StoreView, volume: string): string {
   return `${first}choose the copy to use with ${commands.join(' or ')}`;
 }
 
-interface Recovery {
+export interface Recovery {
   readonly command: string;
   readonly source: string;
   /** The moment whose data the source holds; 0 if that is unknown. */

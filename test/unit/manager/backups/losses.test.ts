@@ -5,7 +5,8 @@ import { newestLevel } from '../../../../manager/store/levels.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { putHome } from '../../../../manager/volumes/rules/changes.ts';
 
-import { volumeFindings } from '../../../../manager/reports/problems/volumes.ts';
+import { runSteps } from '../../../../common/pure/steps.ts';
+import { ProblemList } from '../../../../manager/reports/problems/problem-list.ts';
 import { lossOps } from '../../../../manager/volumes/rules/losses.ts';
 import {
   CopyState,
@@ -21,10 +22,15 @@ import { NotifyRig } from '../../../lib/manager/notify-rig.ts';
 
 const hourMs = 3_600_000;
 const losses = (rig) => rig.view.rows(Table.incidents).map(({ record }) => record.cause);
-const remedy = (rig) =>
-  volumeFindings({ view: rig.view, nowMs: rig.clock.wallMs() }).find(
-    ({ kind }) => kind === 'volume-home-unavailable',
-  ).remedy;
+
+/** The remedy of the volume's problem, which must not be listed beneath its node's. */
+function remedy(rig) {
+  const manager = { hasLeader: true, isReachable: () => true, warnings: [], certificates: [] };
+  const sources = { view: rig.view, nowMs: rig.clock.wallMs(), nodeId: 'n1', ...manager };
+  return runSteps(new ProblemList().compute(sources, { suggests: true })).find(
+    ({ Kind, CausedBy }) => Kind === 'volume-home-unavailable' && !CausedBy,
+  )?.Remedy;
+}
 
 /** The volume `data` on n2, with a backup from midnight. */
 async function setUp(level?) {

@@ -43,11 +43,16 @@ describe('causes', () => {
     return rig;
   }
 
-  test('the volume of a dead node leads, and explains its service and the site, but no older failure', () => {
+  test('a dead node explains its volume, its service and the site, but no older failure', () => {
     const rig = outage();
     expect(groups(rig, failing(rig, minuteMs))).toEqual([
-      ['critical', 'volume-home-unavailable data', 'service-down db', 'route-failing web'],
-      ['warning', 'node-down n1'],
+      [
+        'critical',
+        'node-down n1',
+        'volume-home-unavailable data',
+        'service-down db',
+        'route-failing web',
+      ],
     ]);
     expect(
       rig
@@ -55,7 +60,7 @@ describe('causes', () => {
         .map(({ Cause }) => Cause)
         .join(),
     ).not.toContain('give up');
-    expect(groups(rig, failing(rig, 10 * minuteMs))).toHaveLength(3);
+    expect(groups(rig, failing(rig, 10 * minuteMs))).toHaveLength(2);
   });
 
   test('a drain explains the services that it has stopped, but none that fails afterwards', () => {
@@ -126,7 +131,7 @@ describe('causes', () => {
     rig.nodeState('n3', NodeState.nodeDown);
     expect(groups(rig).map(([level]) => level)).toEqual(['maintenance', 'warning']);
     rig.run(2 * minuteMs);
-    expect(groups(rig).map(([level]) => level)).toEqual(['critical', 'warning', 'warning']);
+    expect(groups(rig).map(([level]) => level)).toEqual(['critical', 'warning']);
   });
 
   test.each(['upgrade', 'reboot'])(
@@ -151,7 +156,7 @@ describe('causes', () => {
     'a lock with %o excuses nothing',
     (fields) => {
       const rig = outage({ verb: 'upgrade', node: 'n1', ...fields });
-      expect(groups(rig).map(([level]) => level)).toEqual(['critical', 'warning']);
+      expect(groups(rig).map(([level]) => level)).toEqual(['critical']);
     },
   );
 
