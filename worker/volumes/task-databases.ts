@@ -200,7 +200,7 @@ export async function pendingCommits(
     if (!user.isRunning || !mounts(user, volume.name)) continue;
     const wal = await host.databases.pendingWal(user.containerId, volume, signal);
     if (wal !== undefined)
-      return `${volume.name} lacks the commits that SQLite keeps in ${wal}, inside the container ${user.containerName}`;
+      return `a live copy of ${volume.name} lacks the commits that SQLite keeps in ${wal}, inside the container ${user.containerName}`;
   }
   return undefined;
 }

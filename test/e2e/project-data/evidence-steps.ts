@@ -91,16 +91,19 @@ function mountedSqliteStep(cluster: Cluster): void {
     expect(await add20('wal')).toBe('20');
     await expectRisk('mounts /data/app.db without its write-ahead log');
     await must(`mkdir -p ../backups; shoal volume repository set ${cluster.path('backups')}`);
-    for (const line of [`export ${volume} early.tar`, `backup ${volume}`])
-      expect(await cluster.refusal(`shoal volume ${line}`)).toContain('/data/app.db-wal');
-
-    await writeApp(cluster, 'wal', {
-      ...mounted,
-      environment: { VERSION: '2' },
-      deploy: { labels: { 'shoal.backup.mode': 'stop' } },
-    });
-    await must('shoal deploy --yes');
+    expect(await cluster.refusal(`shoal volume export ${volume} early.tar`)).toContain(
+      '/data/app.db-wal',
+    );
+    expect(await must(`shoal volume backup ${volume}`)).toMatch(
+      /stopped and started again: .*\/data\/app\.db-wal/,
+    );
     expect(await add20('wal')).toBe('40');
+    await must(`shoal volume restore --yes ${volume}`);
+    expect(await add20('wal')).toBe('40');
+
+    await writeApp(cluster, 'wal', { ...mounted, environment: { VERSION: '2' } });
+    await must('shoal deploy --yes');
+    expect(await add20('wal')).toBe('60');
 
     const { host } = await cluster.container('wal_app');
     const node = await must("shoal service ps wal_app --format '{{.Node}}' | head -1");
@@ -109,17 +112,12 @@ function mountedSqliteStep(cluster: Cluster): void {
       .poll(async () => (await cluster.container('wal_app')).host === host, patience)
       .toBe(false);
     await must(`shoal node update --availability active ${node}`);
-    expect(await add20('wal')).toBe('60');
+    expect(await add20('wal')).toBe('80');
 
     await must(`shoal compose stop; shoal volume export ${volume} all.tar; shoal compose start`);
     expect(
       await must("mkdir out; tar -C out -xf all.tar; sqlite3 out/file 'select count(*) from t'"),
-    ).toBe('60');
-    expect(await add20('wal')).toBe('80');
-
-    await must(`shoal volume backup ${volume}`);
-    expect(await add20('wal')).toBe('100');
-    await must(`shoal volume restore --yes ${volume}`);
+    ).toBe('80');
     expect(await add20('wal')).toBe('100');
 
     await must('shoal compose down; shoal deploy --yes');
