@@ -20,7 +20,6 @@ export const suites: Readonly<Record<string, readonly string[]>> = {
     'e2e/{backup,cluster-schedule,restore-rehearsal}.long',
     'integration/manager/released-checksum.long',
     'integration/node/{level-*-data-root,older-cluster.long,released-certificates.long}',
-    'e2e/cluster-features@current-engine',
   ],
   deploys: [
     'e2e/{site-deploys,stack-operations.long}@current-engine',
@@ -58,7 +57,7 @@ export const suites: Readonly<Record<string, readonly string[]>> = {
   ],
   'docker-api': [
     'e2e/{as-swarm-mode,import-swarm.long,one-node.long}',
-    'e2e/{as-swarm-mode,import-swarm.long,one-node.long}@current-engine',
+    'e2e/{as-swarm-mode,cluster-features,import-swarm.long,one-node.long}@current-engine',
     'e2e/{pass-through,pass-through-streams,service-logs,task-streams,userns-remap}.long',
     'e2e/{api-answers,pass-through,service-logs,userns-remap}.long@current-engine',
     'integration/{httpapi,common/platform/engine,worker/executor}/*',
