@@ -1,4 +1,5 @@
 // What a plan says about variables, and what its release records of them.
+import { hasValue } from '../../../common/pure/stacks/variables.ts';
 import { equalBytes } from '../../../common/pure/text/bytes.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
@@ -85,13 +86,20 @@ export function checkVariableChanges(
       `unset/${name}`,
       `${name} is not set, so ${services.join(', ')} would lose its value. Set it in .env or with "shoal env set -p ${draft.stack} ${name}".`,
     );
-  const names = [...empty.difference(losers)].sort();
+  const names = [...empty.difference(losers).difference(emptyInSource(context))].sort();
   const isHarmless = (expires || runsAsPreview(view, draft.stack)) && draft.copy === undefined;
   if (names.length > 0)
     draft.ask(
       isHarmless ? 'preview-variables' : 'empty-variables',
       `These variables are not set, and would be empty: ${names.join(', ')}. Set them in .env or with "shoal env set -p ${draft.stack} NAME", or write \${NAME:-} for one that may be empty.`,
     );
+}
+
+/** The variables without which the stack that is being copied runs too. */
+function emptyInSource({ draft, stored }: Context): ReadonlySet<string> {
+  const records = deployedRecords(stored, draft.copy?.sources[0] ?? '').values();
+  const digests = records.flatMap((record) => record.digests);
+  return new Set(digests.flatMap(([name, digest]) => (hasValue(digest) ? [] : [name])));
 }
 
 /** The unset variables without a default that the service begins to use. */

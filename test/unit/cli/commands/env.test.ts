@@ -324,16 +324,16 @@ describe('variables that have never been set', () => {
     expect(await deploy()).toMatch(/would be empty: KEY\..*exit 1$/s);
   });
 
-  test('need only --yes in a preview, unless it has copied data', async () => {
+  test('need only --yes in a preview, unless it copies the data of a stack that has a value', async () => {
     const preview = { projectName: 'pr-1', expires: '1d' };
     expect(await deploy({ ...preview, yes: false })).toMatch(/preview-variables.*exit 1$/s);
     expect(await deploy(preview)).toContain('succeeded');
     web.environment.push('K=$KEY');
     expect(await deploy({ projectName: 'pr-1' })).toContain('succeeded');
     web.volumes = ['data:/data'];
-    await deploy({ accept: ['empty-variables'] });
+    await deploy({ ...dotenv('PW=hunter2'), accept: ['empty-variables'] });
     const copy = { projectName: 'pr-2', expires: '1d', dataFrom: 'shop', plan: true };
-    expect(await deploy(copy)).toContain('[--accept empty-variables]');
+    expect(await deploy(copy)).toMatch(/would be empty: PW\. .*\[--accept empty-variables]/);
   });
 });
 
