@@ -95,7 +95,7 @@ export interface BackupStatus {
   readonly NotPruned?: string | undefined;
   /** Set if the latest backup may lack writes that a Redis or Valkey held only in memory. It says why. */
   readonly Unsaved?: string | undefined;
-  /** True while a backup of the cluster is pending, because its stored state is older than a release or a volume's backup. */
+  /** True while a backup of the cluster is pending, because its stored state is older than a release or a volume's backup. Always false for a stack token. */
   readonly StateBehind?: boolean | undefined;
   /** True if each backup stores the output of `shoal.backup.command` in addition to the files. */
   readonly ExtraDump?: boolean | undefined;

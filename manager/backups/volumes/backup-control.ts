@@ -160,7 +160,8 @@ export class BackupControl implements VolumeBackupApi {
       ExtraDump: hasExtraDump || undefined,
       Unread: backupRepository(this.#view)?.spec.skipsReading || undefined,
       Unsaved: mode === 'command' ? undefined : unsavedDataWarning(this.#view, { name, unsaved }),
-      StateBehind: isStateBehind(this.#view),
+      // A stack token cannot request or watch the cluster's backup, which follows by itself.
+      StateBehind: scope === undefined && isStateBehind(this.#view),
     };
   }
 

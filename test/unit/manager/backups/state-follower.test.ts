@@ -6,6 +6,7 @@ import {
   newAuthority,
   newAuthorityKeys,
   newStack,
+  newStackMemory,
   newStackReleases,
   Table,
 } from '../../../../proto/gen/objects.ts';
@@ -35,6 +36,15 @@ test('many backups of volumes store a changed state once, also after a change of
   }
   expect(await statesIn(rig)).toBe(1);
   expect((await rig.backUp()).StateBehind).toBe(false);
+});
+
+test("a stack token is not sent to the cluster's backup, which it may not request", async () => {
+  const rig = await setUp();
+  const value = newStack({ id: 'shop', memory: newStackMemory({ volumes: ['data'] }) });
+  rig.fixture.change({ ops: [createOp({ kind: 'stack', value })] });
+  expect((await rig.backUp()).StateBehind).toBe(true);
+  const token = { ...operator, scope: { stacks: ['shop'], grants: [] } };
+  expect((await rig.backups.status(token, 'data')).StateBehind).toBe(false);
 });
 
 test('a stack whose release has ended is stored, and a failure is retried with a delay', async () => {
