@@ -26,6 +26,7 @@ import { isFormerNode } from '../../store/cluster-restore.ts';
 import { refuseIfCopyNeeded } from '../../standby/placement/leaving-pairs.ts';
 import { healthOf } from '../../lifecycle/node-health.ts';
 import { homeKey } from '../../store/tables/volumes.ts';
+import { discardedVolumes } from '../../volumes/rules/previews.ts';
 
 /**
  * Finds a node by id, name, hostname or id prefix. The name of a node that has joined again means its new entry.
@@ -150,8 +151,9 @@ export function removeNodeChange(view: StoreView, ref: string, force: boolean): 
   if (shownStatus(status).state === NodeState.nodeReady && !force)
     throw refuse('up', 'the node is not down and cannot be removed');
   if (!force && !isFormerNode(view, id)) refuseIfCopyNeeded(view, row);
-  const [volume] =
-    force || healthOf(row) !== 'suspect' ? [] : view.rowsBy(Table.volumes, homeKey(id));
+  const homes = force || healthOf(row) !== 'suspect' ? [] : view.rowsBy(Table.volumes, homeKey(id));
+  const discarded = discardedVolumes(view);
+  const volume = homes.find((one) => !discarded.has(one.id));
   if (volume !== undefined)
     throw refuse(
       'suspect',

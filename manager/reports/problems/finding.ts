@@ -61,6 +61,8 @@ export interface Finding {
   readonly nodeIds?: readonly string[] | undefined;
   /** The tasks that a service misses, or that a node's recovery or drain has yet to start. */
   readonly taskIds?: readonly string[] | undefined;
+  /** True for a volume that no service uses. It is listed after the others of its kind. */
+  readonly isUnused?: boolean | undefined;
   /** The id of the problem that it waits for, if the check knows that. */
   readonly awaits?: string | undefined;
 }

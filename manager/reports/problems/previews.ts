@@ -23,7 +23,7 @@ export function previewFindings({ view, nowMs }: ProblemSources): readonly Findi
     if (preview.removingSinceMs === 0 || nowMs < sinceMs) return [];
     const cause = `preview ${id} has expired, but its removal waits: ${preview.obstacle || 'the leader has not finished it'}`;
     const remedy =
-      'the removal continues once that is resolved; if a node is lost for good, remove it with "shoal node rm"';
+      'the removal continues once that is resolved; if a node is lost for good, remove it with "shoal cluster rm NODE"';
     return [{ ...about, cause, remedy, sinceMs }];
   });
 }

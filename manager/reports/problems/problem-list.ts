@@ -160,7 +160,8 @@ export class ProblemList {
 
 function compareFindings(left: Finding, right: Finding): number {
   const byKind = (ranks.get(left.kind) ?? 0) - (ranks.get(right.kind) ?? 0);
-  return byKind || compareText(left.subject.Name, right.subject.Name);
+  const byUse = Number(left.isUnused === true) - Number(right.isUnused === true);
+  return byKind || byUse || compareText(left.subject.Name, right.subject.Name);
 }
 
 function joined(texts: readonly string[]): string {

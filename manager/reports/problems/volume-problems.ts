@@ -25,10 +25,12 @@ import type { VolumeHold } from '../../volumes/rules/volume-hold.ts';
 import { mayHaveHomes, isBound, needsHome } from '../../volumes/rules/mounts.ts';
 import {
   describeVolume,
+  isHostPath,
   labelledPolicy,
   policyLabel,
   policyOf,
 } from '../../volumes/rules/policy.ts';
+import { discardedVolumes } from '../../volumes/rules/previews.ts';
 import {
   servicesWithMounts,
   slotsUsing,
@@ -58,8 +60,10 @@ type VolumeFinding = Omit<VolumeProblem, 'Services'>;
 /** Everything that is wrong with the cluster's volumes, each once. `nowMs` is wall-clock time. */
 export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeProblem[] {
   const services = servicesWithMounts(view);
+  const discarded = discardedVolumes(view);
+  const rows = view.rows(Table.volumes).filter(({ id }) => !discarded.has(id));
   const findings = [
-    ...view.rows(Table.volumes).flatMap((row) => findingsOfVolume(view, row, nowMs)),
+    ...rows.flatMap((row) => findingsOfVolume(view, row, nowMs)),
     ...services.flatMap((service) => findingsOfService(view, service)),
     ...leftCopies(view).flatMap((left) => givenUp(view, left)),
     ...writerFindings(view, services),
@@ -172,8 +176,13 @@ function diverged(view: StoreView, row: VolumeRow): readonly VolumeFinding[] {
       Message: `${describeVolume(id)} has a diverged copy on ${nodeName(node)}, which may hold writes that its home ${homeName(view, row)} lacks`,
       Remedy:
         rejoinRemedy(view, row, node) ??
-        `save what you need from it, then run "shoal volume rm ${shellQuote(id)} --node ${nodeRef(view, node)}"${home.standby ? '' : `; to use that copy instead, run "shoal volume adopt ${shellQuote(id)} ${nodeRef(view, node)}"`}`,
+        `save what you need from it${withExport(id, nodeRef(view, node))}, then run "shoal volume rm ${shellQuote(id)} --node ${nodeRef(view, node)}"${home.standby ? '' : `; to use that copy instead, run "shoal volume adopt ${shellQuote(id)} ${nodeRef(view, node)}"`}`,
     }));
+}
+
+function withExport(name: string, node: string): string {
+  if (isHostPath(name)) return '';
+  return ` with "shoal volume export ${shellQuote(name)} ${shellQuote(`${name}.tar`)} --node ${node}"`;
 }
 
 /** A pair's former copy with writes of its own. */

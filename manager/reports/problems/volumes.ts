@@ -11,7 +11,7 @@ import { backedUpRow } from '../../backups/rules/node-copies.ts';
 /** The problems of volumes and backups, as findings. */
 export function volumeFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
   return volumeProblems(view, nowMs).map((problem) => {
-    const { Kind, Volume, Message, Remedy } = problem;
+    const { Kind, Volume, Services, Message, Remedy } = problem;
     const comeback = Kind === 'home-unavailable' && comebackRemedy(view, Volume, nowMs);
     return {
       kind: isOfBackups(Kind) ? Kind : `volume-${Kind}`,
@@ -19,6 +19,7 @@ export function volumeFindings({ view, nowMs }: ProblemSources): readonly Findin
       cause: Message,
       remedy: comeback || Remedy,
       sinceMs: startOf(view, problem),
+      isUnused: Kind === 'home-unavailable' && Services.length === 0,
     };
   });
 }

@@ -7,7 +7,7 @@ import { reasonAs } from '../../../common/pure/cluster/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newStackMemory, newStackReleases, Table } from '../../../proto/gen/objects.ts';
 import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
-import { nodeName } from '../../specs/nodes/names.ts';
+import { nodeName, nodeRef } from '../../specs/nodes/names.ts';
 import { copiesOf, homeNode } from '../../volumes/rules/copies.ts';
 import { usesOfTask } from '../../volumes/rules/mounts.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
@@ -33,7 +33,7 @@ import { checkNothingNew } from '../plan/contents.ts';
 import { errorText } from '../plan/draft.ts';
 import { putMemory, StackLock, stagingChange, type StagingParts } from '../release/staging.ts';
 import { deadlines } from '../../deadlines.ts';
-import { isDown } from '../../store/node-status.ts';
+import { isDown, nodeIs } from '../../store/node-status.ts';
 import { withStallLimit } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { stopMsMax } from '../../orchestrator/restart/plan-restart.ts';
@@ -245,6 +245,9 @@ function whyKept(
     return `it also belongs to the stack ${owner}; "shoal volume rm" deletes it`;
   const row = volumeRow(view, name);
   const home = row && homeNode(view, row);
+  // The volume keeps its home, without which "volume recover" could not give that copy up.
+  if (home && nodeIs(home, 'down'))
+    return `its node ${nodeName(home)} is down; repeat the command when the node is back, or, if it is gone for good, after "shoal cluster rm ${nodeRef(view, home)}"`;
   if (home && (isDown(home) || isStalled(home)) && tasksMounting(view, name, home.id).length > 0)
     return `its node ${nodeName(home)} is ${isDown(home) ? 'down' : 'impaired'}; repeat the command when the node is back`;
   if (row || resumed?.VolumesWithHome.includes(name) !== true) return undefined;

@@ -10,6 +10,7 @@ import { loadOf } from '../placement/destination.ts';
 import { activeOperation } from '../rules/changes.ts';
 import { copiesOf, copyOn, homeName, homeNode, standingOf } from '../rules/copies.ts';
 import { isHostPath } from '../rules/policy.ts';
+import { discardedVolumes } from '../rules/previews.ts';
 import { slotsBoundTo, slotsUsing, volumeRow } from '../rules/users.ts';
 import { hasVanished } from '../rules/vanished.ts';
 import { whyBlocked } from './drained-volumes.ts';
@@ -24,6 +25,11 @@ import { isDown, isReporting } from '../../store/node-status.ts';
 
 type VolumeOutcome = Pick<LeavingVolume, 'Fate' | 'To' | 'Reason'>;
 
+const leftToExpire: VolumeOutcome = {
+  Fate: 'stays',
+  Reason: 'its preview was removed, and it only waited to expire',
+};
+
 /** Says what the removal of a node means for each volume that has its home or some data there. */
 export function leavingVolumes(view: StoreView, node: NodeRow): readonly LeavingVolume[] {
   const homes = view.rowsBy(Table.volumes, homeKey(node.id));
@@ -35,7 +41,9 @@ export function leavingVolumes(view: StoreView, node: NodeRow): readonly Leaving
       !standbys.some(({ Name }) => Name === name) &&
       volumeRow(view, name)?.home.nodeId !== node.id,
   );
-  const describe = (Name: string, verdict: VolumeOutcome | undefined): readonly LeavingVolume[] => {
+  const discarded = discardedVolumes(view);
+  const describe = (Name: string, judged: VolumeOutcome | undefined): readonly LeavingVolume[] => {
+    const verdict = judged?.Fate === 'blocked' && discarded.has(Name) ? leftToExpire : judged;
     const users = slotsUsing(view, Name).map(({ service }) => service.current.spec.name);
     return verdict ? [{ Name, Services: [...new Set(users)].toSorted(), ...verdict }] : [];
   };

@@ -5,6 +5,7 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
+import { copiesOf } from './copies.ts';
 import { imageVolumesOfStack } from './slots.ts';
 import { slotsUsing } from './users.ts';
 
@@ -43,15 +44,24 @@ export function rememberedVolumes(view: StoreView, { id, memory }: StackRow): re
   return [...new Set([...memory.volumes, ...imageVolumesOfStack(view, id)])];
 }
 
+function expiringWith(view: StoreView, stack: StackRow): readonly string[] {
+  const { preview } = stack.releases;
+  if (preview === undefined || isSuspended(view, preview)) return [];
+  return rememberedVolumes(view, stack).filter(
+    (name) => whyOutlasts(view, stack.id, preview, name) === undefined,
+  );
+}
+
 /** The volumes that are going to be deleted with their previews. */
 export function expiringVolumes(view: StoreView): ReadonlySet<string> {
-  return new Set(
-    view.rows(Table.stacks).flatMap((stack) => {
-      const { preview } = stack.releases;
-      if (preview === undefined || isSuspended(view, preview)) return [];
-      return rememberedVolumes(view, stack).filter(
-        (name) => whyOutlasts(view, stack.id, preview, name) === undefined,
-      );
-    }),
-  );
+  return new Set(view.rows(Table.stacks).flatMap((stack) => expiringWith(view, stack)));
+}
+
+/** The unused volumes of removed previews. They only wait to expire, so their loss is no harm. */
+export function discardedVolumes(view: StoreView): ReadonlySet<string> {
+  const isUnused = (name: string): boolean =>
+    slotsUsing(view, name).length === 0 &&
+    copiesOf(view, name).every(({ copy }) => copy.foreignContainer === '');
+  const removed = view.rows(Table.stacks).filter(({ id }) => !runsAsPreview(view, id));
+  return new Set(removed.flatMap((stack) => expiringWith(view, stack)).filter(isUnused));
 }

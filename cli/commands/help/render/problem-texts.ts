@@ -136,7 +136,7 @@ const volumes: Texts = {
   'volume-unprotected':
     'A service may use the wrong copy of a volume. For example, it may start on another node with an empty or old copy, or the volume has [a second writer or separate copies](../guides/volumes.md#second-writers).',
   'volume-diverged':
-    'Another node has a copy of a volume that may hold writes which the copy in use lacks. Save what you need from that copy before you remove it.',
+    'Another node has a copy of a volume that may hold writes which the copy in use lacks. Before you remove that copy, save what you need with `shoal volume export --node`.',
   'volume-operation-failed':
     'The move, restore or import of a [volume](../guides/volumes.md) has failed, or its standby could not be added or removed.',
   'volume-anonymous':

@@ -4,9 +4,10 @@ import { asId } from '../../../../common/pure/ids.ts';
 import { shellQuote } from '../../../../common/pure/text/shell-quote.ts';
 import { NodeAvailability, type ServiceSpec } from '../../../../proto/gen/specs.ts';
 import { nodeName, nodeRef } from '../../../specs/nodes/names.ts';
-import { isReporting } from '../../../store/node-status.ts';
+import { isReporting, nodeIs } from '../../../store/node-status.ts';
 import { adoptionOf } from '../../../volumes/rules/adoption.ts';
 import { activeOperation } from '../../../volumes/rules/changes.ts';
+import { holdText, lostHomeHold } from '../../../volumes/rules/holds.ts';
 import {
   isBound,
   needsHome,
@@ -145,6 +146,8 @@ function misfitText(
   { holder, volumes }: { holder: NodeRow | undefined; volumes: readonly string[] },
   ofGroup: NodeRow | undefined,
 ): string {
+  const [lost] = holder && nodeIs(holder, 'suspect', 'down') ? lostHomes(view, volumes) : [];
+  if (lost !== undefined) return lost;
   if (holder?.spec.availability === NodeAvailability.drain)
     return `its data is still on ${nodeName(holder)}, which is drained: ${drainAdvice(view, holder, volumes)}`;
   if (holder && isBelowFloor(holder.status.description))
@@ -155,6 +158,15 @@ function misfitText(
   return ofGroup
     ? `it does not fit on ${nodeName(ofGroup)} with its placement group: ${why}; if it works apart, ${optOutText}`
     : `it fits no node: ${why}`;
+}
+
+/** Says for each volume whose home is out of reach what brings it back. */
+function lostHomes(view: StoreView, volumes: readonly string[]): readonly string[] {
+  return volumes
+    .flatMap((name) => volumeRow(view, name) ?? [])
+    .flatMap((row) => lostHomeHold(view, row) ?? [])
+    .filter(({ kind }) => kind === 'home-unavailable')
+    .map(holdText);
 }
 
 /** A drain does not move a volume that no service uses, as after `compose down`. The view has the planned services too, but without tasks. */
@@ -304,6 +316,7 @@ function dataOf(
   let error: string | undefined;
   const nodes = volumes.flatMap((name) => {
     const home = volumeRow(view, name)?.home;
+    if (home && !view.node(asId(home.nodeId))) warnings.push(...lostHomes(view, [name]));
     if (home !== undefined) return view.nodes().filter(({ id }) => id === home.nodeId);
     const subject = describeVolume(name);
     const holders = holdersOf(view, name, members, replaced);

@@ -2,7 +2,7 @@ import { shortList } from '../../../../common/pure/text/phrases.ts';
 import { Table, TaskState } from '../../../../proto/gen/objects.ts';
 import { describeImpairment, healthOf, isStalled } from '../../../lifecycle/node-health.ts';
 import { nodeName } from '../../../specs/nodes/names.ts';
-import type { ServiceRow } from '../../../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../../../store/rows.ts';
 import { isTerminal } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { isWanted } from '../../../orchestrator/slot/slot.ts';
@@ -54,6 +54,7 @@ function lostDependencies(view: StoreView, { current }: ServiceRow): readonly st
 export function strandedTasks(
   view: StoreView,
   { id, current: { spec } }: ServiceRow,
+  counts: (task: TaskRow) => boolean = () => true,
 ): readonly string[] {
   const nodes = [...view.tasksOfService(id), ...tasksOfRemoved(view, stackOf(spec))]
     .filter(
@@ -62,6 +63,7 @@ export function strandedTasks(
         !isWanted(task) &&
         task.reportedState === TaskState.running,
     )
+    .filter(counts)
     .flatMap(({ nodeId }) => view.node(nodeId) ?? []);
   return [...new Set(nodes)]
     .filter((node) => nodeIs(node, 'suspect', 'down') || isStalled(node))

@@ -21,6 +21,8 @@ import { tallyText } from '../../../traffic/rollout-words.ts';
 import { conflictWarning } from '../../files/rules/file-conflicts.ts';
 import { strandedTasks } from './impaired-nodes.ts';
 import { mayMigrate } from '../../../lifecycle/tie.ts';
+import { homedRows } from '../../../volumes/rules/gate.ts';
+import { boundUses } from '../../../volumes/rules/mounts.ts';
 import { awaitedByRelease } from '../../../operations/turns.ts';
 import { needsOfRelease } from '../../../images/placement/rules/needed-fetches.ts';
 import { outagesOf, type OutageSources } from './outage.ts';
@@ -261,9 +263,15 @@ function concluded(
 function strandedWarnings(view: StoreView, { part, service }: PartProgress): readonly string[] {
   if (!service || !part.step) return [];
   if (!view.tasksOfService(service.id).some((task) => mayMigrate(view, task))) return [];
-  return strandedTasks(view, service).map(
+  return strandedTasks(view, service, (task) => !isGivenUp(view, task)).map(
     (text) => `${part.spec.name}: ${text}, and what it writes stays there`,
   );
+}
+
+/** True if all the task's volumes have got another home, as by `volume recover`, which has given this warning. */
+function isGivenUp(view: StoreView, task: TaskRow): boolean {
+  const rows = homedRows(view, boundUses(view, task));
+  return rows.length > 0 && rows.every(({ home }) => home.nodeId !== task.nodeId);
 }
 
 function advancing(progress: PartProgress): http.ServiceProgress {

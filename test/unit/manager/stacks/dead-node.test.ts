@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { putHome } from '../../../../manager/volumes/rules/changes.ts';
+import { volumeRow } from '../../../../manager/volumes/rules/users.ts';
 import { NodeState } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
@@ -67,4 +69,19 @@ test('so does a release that has given the service other data', async () => {
     options: { Answers: ['mount/redis//data'] },
   });
   expect(Services[0].Warning).toContain(`an earlier task may still run on node ${nodeId}`);
+});
+
+test('but not once that copy of the data has been given up', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy(shop('web:1'), more);
+  const { home } = volumeRow(rig.view, 'shop_data');
+  rig.nodeState(home.nodeId, NodeState.nodeDown);
+  rig.silentNodes.push(home.nodeId);
+  const { id: nodeId } = rig.view.nodes().find(({ id }) => id !== home.nodeId);
+  rig.fixture.change({ ops: [putHome('shop_data', { ...home, nodeId, generation: 2 })] });
+  rig.run(1000);
+  const { redis, web } = shop('web:1');
+  const { Services } = await rig.deploy({ redis: { ...redis, command: ['serve'] }, web }, more);
+  expect(Services[0]).toMatchObject({ Name: 'redis', Changed: true });
+  expect(Services[0].Warning).toBeUndefined();
 });

@@ -8,10 +8,14 @@ import { pushChange } from '../../../../manager/images/pushed/pushed-image.ts';
 import { PreviewExpiry } from '../../../../manager/stacks/previews/expiry-job.ts';
 import { listStacks } from '../../../../manager/stacks/release/rules/views.ts';
 import { previewFindings } from '../../../../manager/reports/problems/previews.ts';
+import { volumeProblems } from '../../../../manager/reports/problems/volume-problems.ts';
+import { leavingVolumes } from '../../../../manager/volumes/api/leaving-volumes.ts';
+import { removeNodeChange } from '../../../../manager/controlapi/nodes/node.ts';
 import { findRisks } from '../../../../manager/reports/risks/risk-list.ts';
 import { backupCoverage } from '../../../../manager/backups/rules/backup-coverage.ts';
 import {
   newImageVersion,
+  newNodeStatus,
   newVolumeCopy,
   newVolumeInventory,
   NodeState,
@@ -179,6 +183,69 @@ it('waits for a node that is down, says so, and accepts no request meanwhile', a
   expect([rig.data, rig.problems]).toEqual([[], '']);
   expect((await rig.start({ app }, preview)).Release).toBe(1);
 });
+
+/** A removed preview whose volume is on n1, which then dies. */
+async function removedOnDeadNode() {
+  const rig = await deployed();
+  await rig.rm();
+  rig.nodeState('n1', NodeState.nodeDown);
+  return rig;
+}
+
+it("lets a dead node go with a removed preview's volume, and with no other", async () => {
+  const rig = await deployed();
+  const fate = () => leavingVolumes(rig.view, rig.view.node('n1'))[0].Fate;
+  rig.nodeState('n1', NodeState.nodeDown);
+  expect(fate()).toBe('blocked');
+  await rig.rm();
+  expect(fate()).toBe('stays');
+  await rig.keep();
+  expect(fate()).toBe('blocked');
+});
+
+it('lets "node rm" take a suspect node that has only such a volume', async () => {
+  const rig = await removedOnDeadNode();
+  const value = newNodeStatus({ ...rig.view.node('n1').status, mayReturn: true });
+  rig.fixture.change({ ops: [putValue('n1', { kind: 'nodeStatus', value })] });
+  expect(() => removeNodeChange(rig.view, 'n1', false)).not.toThrow();
+  await rig.keep();
+  expect(() => removeNodeChange(rig.view, 'n1', false)).toThrow('may only have paused');
+});
+
+it('reports no problem for a volume that only waits to expire', async () => {
+  const rig = await removedOnDeadNode();
+  expect(volumeProblems(rig.view, 0)).toEqual([]);
+  await rig.keep();
+  expect(volumeProblems(rig.view, 0)).toMatchObject([{ Kind: 'home-unavailable' }]);
+});
+
+it('ends an expiry that waits for a dead node once that node is removed', async () => {
+  const rig = await removedOnDeadNode();
+  await rig.after(hourMs);
+  await rig.after(60_000);
+  expect(rig.problems).toContain('it is down');
+  rig.fixture.change(removeNodeChange(rig.view, 'n1', false));
+  await rig.after(0);
+  expect([rig.problems, rig.view.rows(Table.volumes), listStacks(rig.view)]).toEqual(['', [], []]);
+});
+
+it('names the way on if "stack rm --volumes" meets a dead node', async () => {
+  const rig = await removedOnDeadNode();
+  const remove = () => rig.api.stacks.remove(rig.caller, 'shop', true);
+  expect((await remove()).Warnings).toEqual([expect.stringContaining('"shoal cluster rm n1"')]);
+  rig.fixture.change(removeNodeChange(rig.view, 'n1', false));
+  expect(await remove()).toMatchObject({ RemovedVolumes: ['shop_data'], Warnings: [] });
+});
+
+it.each(['is down', 'was removed'])(
+  'names the recovery for a deploy whose data is on a node that %s',
+  async (state) => {
+    const rig = await removedOnDeadNode();
+    if (state === 'was removed') rig.fixture.change(removeNodeChange(rig.view, 'n1', false));
+    const { Errors, Warnings } = await rig.plan({ app }, preview);
+    expect(JSON.stringify([Errors, Warnings])).toContain('recover shop_data --to n2 --from empty');
+  },
+);
 
 it('lets a deploy win that is stored before the expiry', async () => {
   const rig = await deployed();

@@ -63,6 +63,16 @@ describe('causes', () => {
     expect(groups(rig, failing(rig, 10 * minuteMs))).toHaveLength(2);
   });
 
+  test('a volume that a service needs comes before an unused one', () => {
+    const rig = new ProblemsRig();
+    for (const name of ['archive', 'data'])
+      rig.create(name, { mounts: [name], constraints: ['node.hostname==n1'] });
+    rig.remove('archive');
+    rig.nodeState('n1', NodeState.nodeDown);
+    const volumes = rig.all().filter(({ Kind }) => Kind === 'volume-home-unavailable');
+    expect(volumes.map(({ Subject }) => Subject.Name)).toEqual(['data', 'archive']);
+  });
+
   test('a drain explains the services that it has stopped, but none that fails afterwards', () => {
     const rig = new ProblemsRig();
     rig.create('db', { mounts: ['data'] });

@@ -134,6 +134,7 @@ describe('a new single replica', () => {
     rig.run();
     expect(rig.running('db')).toEqual(['1@n3']);
     expect(kinds(rig)).toEqual(['diverged']);
+    expect(rig.problems()[0].Remedy).toContain('"shoal volume export data data.tar --node n1"');
   });
 
   test('finds its home again on a node that has rejoined', () => {
