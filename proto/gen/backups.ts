@@ -1626,6 +1626,8 @@ export interface RestoreVolumeJob {
   readonly options: ReadonlyMap<string, string>;
   /** For `stage`. */
   readonly replay: ReplayJob | undefined;
+  /** For `stage`, unless it loads a dump or brings back the volume's own replaced content. */
+  readonly guard: VersionGuard | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1654,6 +1656,7 @@ export function newRestoreVolumeJob(fields: Partial<RestoreVolumeJob> = {}): Res
     isDevice: fields.isDevice ?? false,
     options: fields.options ?? noEntries,
     replay: fields.replay,
+    guard: fields.guard,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1700,10 +1703,15 @@ export function writeRestoreVolumeJob(writer: Writer, value: RestoreVolumeJob): 
     writeReplayJob(writer, value.replay);
     writer.finish(mark);
   }
+  if (value.guard !== undefined) {
+    const mark = writer.begin(7778);
+    writeVersionGuard(writer, value.guard);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330, 820, 821, 822, 823, 900, 901, 930, 931, 932, 950];
+const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330, 820, 821, 822, 823, 900, 901, 930, 931, 932, 950, 972];
 
 export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
   const value: Draft<RestoreVolumeJob> = {
@@ -1728,6 +1736,7 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
     isDevice: false,
     options: noEntries,
     replay: undefined,
+    guard: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1802,8 +1811,75 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
         reader.leave(outerEnd);
         break;
       }
+      case 7778: {
+        const outerEnd = reader.enter('guard');
+        value.guard = readVersionGuard(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, restoreVolumeJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The node refuses new content whose PostgreSQL has none of these major versions. */
+export interface VersionGuard {
+  readonly majors: readonly string[];
+  /** Ends the refusal: what the service runs, and how to go on. */
+  readonly advice: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VersionGuard of `fields`, with defaults for the rest. */
+export function newVersionGuard(fields: Partial<VersionGuard> = {}): VersionGuard {
+  const value: VersionGuard = {
+    majors: fields.majors ?? noItems,
+    advice: fields.advice ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVersionGuard(value: VersionGuard): Uint8Array {
+  const writer = new Writer();
+  writeVersionGuard(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVersionGuard(bytes: Uint8Array): VersionGuard {
+  return readVersionGuard(new Reader(bytes, 'VersionGuard'));
+}
+
+export function writeVersionGuard(writer: Writer, value: VersionGuard): void {
+  for (const item of value.majors) writer.string(10, item);
+  if (value.advice !== '') writer.string(18, value.advice);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const versionGuardFields: readonly number[] = [1, 2];
+
+export function readVersionGuard(reader: Reader): VersionGuard {
+  const value: Draft<VersionGuard> = {
+    majors: noItems,
+    advice: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.majors = reader.added('majors', value.majors, reader.string('majors'));
+        break;
+      case 18:
+        value.advice = reader.string('advice');
+        break;
+      default:
+        unknown = reader.skip(tag, versionGuardFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -1821,6 +1897,7 @@ export interface ImportVolumeJob {
   /** Keeps devices, extended attributes, and the setuid and setgid bits of files. */
   readonly keepsPrivileges: boolean;
   readonly pairId: string;
+  readonly guard: VersionGuard | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1835,6 +1912,7 @@ export function newImportVolumeJob(fields: Partial<ImportVolumeJob> = {}): Impor
     sizeBytes: fields.sizeBytes ?? 0,
     keepsPrivileges: fields.keepsPrivileges ?? false,
     pairId: fields.pairId ?? '',
+    guard: fields.guard,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1859,10 +1937,15 @@ export function writeImportVolumeJob(writer: Writer, value: ImportVolumeJob): vo
   if (value.sizeBytes !== 0) writer.uint64(40, value.sizeBytes, 'ImportVolumeJob.sizeBytes');
   if (value.keepsPrivileges) writer.bool(48, value.keepsPrivileges);
   if (value.pairId !== '') writer.string(2642, value.pairId);
+  if (value.guard !== undefined) {
+    const mark = writer.begin(7778);
+    writeVersionGuard(writer, value.guard);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const importVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 330];
+const importVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 330, 972];
 
 export function readImportVolumeJob(reader: Reader): ImportVolumeJob {
   const value: Draft<ImportVolumeJob> = {
@@ -1873,6 +1956,7 @@ export function readImportVolumeJob(reader: Reader): ImportVolumeJob {
     sizeBytes: 0,
     keepsPrivileges: false,
     pairId: '',
+    guard: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1899,6 +1983,12 @@ export function readImportVolumeJob(reader: Reader): ImportVolumeJob {
       case 2642:
         value.pairId = reader.string('pairId');
         break;
+      case 7778: {
+        const outerEnd = reader.enter('guard');
+        value.guard = readVersionGuard(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, importVolumeJobFields, unknown);
     }

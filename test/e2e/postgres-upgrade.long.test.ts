@@ -76,8 +76,9 @@ describe('a new version of PostgreSQL', { timeout: 600_000 }, () => {
 
   test('the guide rehearses the upgrade, runs it, and goes back', async () => {
     await shop.write(oldFile);
+    await shop.run('shoal volume backup shop_data');
     const snapshots = async () =>
-      JSON.parse(await cluster.must('shoal volume snapshots shop_data --json')).length;
+      JSON.parse(await cluster.must('shoal volume snapshots shop_data --json'));
     const before = await snapshots();
     const actions = {
       'the shop runs on 18': async () => {
@@ -85,7 +86,13 @@ describe('a new version of PostgreSQL', { timeout: 600_000 }, () => {
         expect(await shop.sql("select count(*) > 0 from pg_stats where tablename = 'orders'")).toBe(
           't',
         );
-        await expect.poll(snapshots, { ...patience, interval: 3000 }).toBeGreaterThan(before);
+        await expect
+          .poll(async () => (await snapshots()).length, { ...patience, interval: 3000 })
+          .toBeGreaterThan(before.length);
+        expect(await shop.run(`shoal volume restore shop_data ${before[0].ID} --yes`, 1)).toContain(
+          `the data is that of PostgreSQL ${oldMajor}, but shop_db runs PostgreSQL 18`,
+        );
+        await shop.expectOrdersOn(18);
         const newFile = await shop.read();
         await shop.write(oldFile);
         expect(await shop.run(deploy, 1)).toMatch(

@@ -20,6 +20,7 @@ import { requireEmpty } from './volume-restore.ts';
 import { fillWithin, requirePair, whileItFits } from './pair-filling.ts';
 import { fillShadows, type FillParts } from './shadow-fill.ts';
 import { requireCommits, saveMemory } from '../volumes/task-databases.ts';
+import { requireVersion } from './postgres-upgrade/file-versions.ts';
 import { readKept } from './kept-data.ts';
 import { addEntry, listFiles, walkSnapshot } from './snapshot-files.ts';
 import { factOf, findSnapshot } from './snapshots.ts';
@@ -58,6 +59,7 @@ export class VolumeArchives {
           await fillWithin(this.#parts, { volume, sizeBytes }, signal, async (inner) => {
             onlyDirectory = await archives.unpack(unpacking, inner);
           });
+          await requireVersion(this.#parts.logFiles, target, job.guard, signal);
         });
         signal.throwIfAborted();
         return onlyDirectory;

@@ -28,6 +28,7 @@ import { deadlines } from '../deadlines.ts';
 import type { ShadowCopies } from './shadow-port.ts';
 import { noSnapshot } from './port.ts';
 import { replacedAtMs } from '../../common/pure/backups/replaced-content.ts';
+import { requireVersion } from './postgres-upgrade/file-versions.ts';
 import { readKept } from './kept-data.ts';
 import { unlessCode } from '../../common/run/failures.ts';
 
@@ -224,6 +225,7 @@ export class VolumeRestore {
         await fillWithin(this.#parts, { volume, sizeBytes }, reading, (inner) =>
           shadows.copyTree(directory, target, inner, copies.count(job.name, sizeBytes)),
         );
+        await requireVersion(this.#parts.logFiles, target, job.guard, reading);
       });
     await files.stage(volume, { ...job, snapshotId: noSnapshot }, fill);
   }
@@ -241,6 +243,7 @@ export class VolumeRestore {
     await this.stageWith(job, { ...snapshot, sizeBytes }, signal, async (target, hold) => {
       const wrote = this.#parts.copies.count(job.name, ownBytes);
       await repository.restore(snapshot.id, target, hold.signal, { wrote });
+      await requireVersion(this.#parts.logFiles, target, job.guard, hold.signal);
       if (log === undefined) return;
       hold.report({ text: 'replaying the log', doneBytes: 0, totalBytes: 0 });
       replay = await log.run(target, hold.signal);

@@ -139,6 +139,16 @@ export function whyForbidden(step: VersionStep, filesVersion = ''): string | und
     : undefined;
 }
 
+/** Undefined if one of the `found` major versions fits. A volume may still hold the directory from before an upgrade. */
+export function whyUnreadable(
+  found: readonly string[],
+  guard: { readonly majors: readonly string[]; readonly advice: string } | undefined,
+): string | undefined {
+  if (!guard || found.length === 0 || found.some((one) => guard.majors.includes(one)))
+    return undefined;
+  return `the data is that of PostgreSQL ${found.join(' and ')}, but ${guard.advice}`;
+}
+
 /** PostgreSQL leaves the files of another major version alone, and exits. */
 export function isPostgresMajor({ kind, from, to }: VersionStep): boolean {
   return kind !== 'collation' && from.product === 'PostgreSQL' && to.product === 'PostgreSQL';

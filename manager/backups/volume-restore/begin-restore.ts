@@ -37,6 +37,7 @@ import type { ControlParts } from '../../controlapi/control-parts.ts';
 import { oneTarget, backedUpRow } from '../rules/node-copies.ts';
 import { isCopyName } from '../../../common/pure/volumes/copy-names.ts';
 import { planCopyRestore, restoreCopies } from './copy-restore.ts';
+import { refuseOtherBase } from './version-guard.ts';
 
 /** How long the choice of a dry run serves the request that follows it. */
 const listingKeepMs = 60_000;
@@ -83,8 +84,10 @@ export class RestoreStarter {
       set.find((each) => each.name === one)?.snapshot;
     const sourceOf = (one: string): BackupSnapshot => filled.get(one) ?? ownOf(one) ?? snapshot;
     const plans = names.map((one) => planMember(proposer.view, names, one, node));
-    for (const one of set)
+    for (const one of set) {
       refuseDamagedNewest(proposer.view, { name: one.name, ref }, one.snapshot, one.snapshots);
+      refuseOtherBase(proposer.view, one.name, one.snapshot);
+    }
     if (isCopy && !request.DryRun) await restoreCopies(this.#parts, context, node, set);
     const id = request.DryRun || isCopy ? '' : newSetId();
     if (id !== '') {
@@ -118,7 +121,7 @@ export class RestoreStarter {
     }
     const replay = replays.get(name) ?? replays.values().next().value;
     const notes = [
-      ...notesOf(proposer.view, { set, replays }, names, ref),
+      ...notesOf(proposer.view, { set, replays }, names, request),
       ...(request.Alone && to === '' && !replay?.atMs ? aloneNotes(proposer.view, names) : []),
       ...(request.DryRun ? await backupNotes(this.#parts, node, names, context.signal) : []),
     ];
@@ -185,14 +188,14 @@ function notesOf(
   view: StoreView,
   { set, replays }: Choice,
   names: readonly string[],
-  ref: string,
+  { Snapshot: ref, To: to }: RestoreRequest,
 ): readonly string[] {
   const [{ name, snapshot, snapshots }] = set;
   const warn = ref === '' || ref === 'latest' ? newestWarning : shrinkWarning;
   const warning = warn(name, snapshots, snapshot);
   return [
     ...dumpNotes(view, set),
-    ...(replays.get(name)?.atMs ? momentNotes(view, names) : []),
+    ...(to !== '' || replays.get(name)?.atMs ? momentNotes(view, names) : []),
     ...set.flatMap((one) =>
       missedJobNotes(view, one.name, replays.get(one.name)?.untilMs ?? one.snapshot.timeMs),
     ),

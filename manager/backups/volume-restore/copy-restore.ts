@@ -26,6 +26,7 @@ import { jobNodeOf, jobPartsOf, NodeJobs } from '../repository/node-jobs.ts';
 import { backedUpRow, deviceOn } from '../rules/node-copies.ts';
 import { withTasksStopped } from '../volumes/copy-stop.ts';
 import { checkVolumeName, type RestorePlan, type RestoreTarget } from './restore-plan.ts';
+import { versionGuard } from './version-guard.ts';
 
 /** Like `planRestore`. Without `to`, the snapshot goes to the node in the copy's name. */
 export function planCopyRestore(view: StoreView, { name, to }: RestoreTarget): RestorePlan {
@@ -122,6 +123,7 @@ function jobOn(view: StoreView, name: string, node: NodeRow): RestoreVolumeJob {
     labels: mount?.volumeLabels ?? new Map(),
     options,
     ofCopy: true,
+    guard: versionGuard(view, name),
     isDevice: hasDevice || isLocalDevice(Object.fromEntries(options)),
   });
 }

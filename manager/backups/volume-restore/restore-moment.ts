@@ -85,7 +85,7 @@ export async function findEnd(
   return end && end.replay.untilMs > snapshot.timeMs ? end : undefined;
 }
 
-/** Names the stack's volumes that do not go back with the database. */
+/** Names the stack's volumes that do not go back with the restored ones. */
 export function momentNotes(view: StoreView, names: readonly string[]): readonly string[] {
   const others = relatedVolumes(view, names[0] ?? '').filter((one) => !names.includes(one));
   return others.length === 0 ? [] : [`These volumes stay as they are: ${others.join(', ')}.`];

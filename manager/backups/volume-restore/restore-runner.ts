@@ -33,6 +33,7 @@ import type { OperationRun, OperationRunner } from '../../volumes/operation.ts';
 import { NodeJobs, type NodeJobParts } from '../repository/node-jobs.ts';
 import { snapshotsBefore, snapshotText } from '../volumes/shrunk-snapshot.ts';
 import { restoredPair } from './pair-restore.ts';
+import { versionGuard } from './version-guard.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { previewLabel } from '../../../common/pure/stacks/previews.ts';
 import { errorOf, orUndefined, unlessCode } from '../../../common/run/failures.ts';
@@ -93,8 +94,13 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
     try {
       // After the stop, an earlier leader may have swapped. A failure here would hide that.
       if (state === VolumeOperationState.operationPreparing && !isImport)
-        for (const { jobs, job } of targets.filter((one) => !isCompanion(one.job)))
-          await step('stage', { jobs, job: withReplay(view, withLoading(view, job, companions)) });
+        for (const { jobs, job } of targets.filter((one) => !isCompanion(one.job))) {
+          const guarded = { ...job, guard: versionGuard(view, job.name, run.operation) };
+          await step('stage', {
+            jobs,
+            job: withReplay(view, withLoading(view, guarded, companions)),
+          });
+        }
       if (targets.some(({ job }) => !job.recover)) await run.stopTasks();
       // A node of 0.7.0 does not know the check.
       if (targets.length > 1)

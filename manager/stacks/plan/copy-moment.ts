@@ -13,6 +13,8 @@ export interface CopySource extends KeptData {
   /** Names the kept data in the plan. */
   readonly text?: string;
   readonly isDump?: boolean;
+  /** The image that ran on the data, which only a base records. */
+  readonly image?: string | undefined;
   /** It counts only if the copy has the volume. */
   readonly refusal?: string;
 }
@@ -30,7 +32,11 @@ export async function replayedSource(
     const { base, replay } = await findMoment(jobPartsOf(parts), wanted, signal);
     refuseAbandoned(parts.proposer.view, wanted, { base, replay });
     const text = restoredText(base.id, replay);
-    return { ...newKeptData({ name, nodeId, snapshot: base.id, replay }), text };
+    return {
+      ...newKeptData({ name, nodeId, snapshot: base.id, replay }),
+      text,
+      image: replay.image,
+    };
   } catch (error) {
     if (!isShoalError(error, 'failedPrecondition')) throw error;
     return { ...source, refusal: error.message };

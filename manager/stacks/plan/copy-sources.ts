@@ -177,6 +177,7 @@ function snapshotSources(lists: readonly SnapshotList[], at: string): readonly C
     if (own === undefined) return [];
     const isTogether = own === chosen || own === snapshotOfSet(snapshots, chosen);
     const text = `${isTogether ? '' : 'its earlier '}snapshot ${snapshotText(own)}`;
-    return { ...newKeptData({ ...place, snapshot: own.id }), text, isDump: own.fileName !== '' };
+    const source = newKeptData({ ...place, snapshot: own.id });
+    return { ...source, text, isDump: own.fileName !== '', image: own.base?.image };
   });
 }

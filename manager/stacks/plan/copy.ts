@@ -29,6 +29,8 @@ import { findNode } from '../../controlapi/nodes/node.ts';
 import type { PlanDraft } from './draft.ts';
 import type { StoreView } from '../../store/view.ts';
 import { saveCommand } from '../../backups/rules/unsaved-data.ts';
+import { copyGuard, majorsOf } from '../../backups/volume-restore/version-guard.ts';
+import { whyUnreadable } from '../../../common/pure/volumes/database-versions.ts';
 import { restrictsAccess, routesOf } from '../../../common/pure/routes/service-routes.ts';
 import { portsOf } from '../../specs/ports/port-addresses.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -126,9 +128,12 @@ function planVolumes(
     ? volumes.filter(({ name }) => !found.some((one) => one.name === name))
     : [];
   const left = [...omitted, ...lacking].map(({ name }) => name);
-  for (const { text, isDump, refusal, ...source } of sources) {
+  const specs = project.services.map(({ spec }) => spec);
+  for (const { text, isDump, image = '', refusal: given, ...source } of sources) {
     const { name, nodeId, snapshot } = source;
     const own = counterpart(draft, project, from, name);
+    const guard = own === undefined ? undefined : copyGuard(view, { name: own, from: name }, specs);
+    const refusal = given ?? whyUnreadable(majorsOf(view, from, image), guard);
     if (own === undefined || pairs.has(own)) left.push(name);
     else if (hasData(draft, own)) refuse(`volume ${own} exists: remove it, or choose another name`);
     else if (refusal) refuse(refusal);

@@ -21,6 +21,7 @@ import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { jobNodeOf, jobPartsOf, NodeJobs } from '../../backups/repository/node-jobs.ts';
 import { volumeLabels } from '../../backups/volume-restore/restore-runner.ts';
+import { versionGuard } from '../../backups/volume-restore/version-guard.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
 import { earlierImport, exportNode, importNode, perNodeWarnings } from './archive-plan.ts';
 import { stacksOfVolume } from '../../stacks/plan/rules/owners.ts';
@@ -64,6 +65,7 @@ export class ArchiveControl implements VolumeArchiveApi {
       sizeBytes: query.size ?? 0,
       onlyEmpty: query.overwrite !== true,
       keepsPrivileges: isAdmin,
+      guard: versionGuard(view, name),
       pairId: restoredPair(volumeRow(view, name), node.id)?.pairId ?? '',
     });
     const jobs = new NodeJobs(jobPartsOf(this.#parts), jobNodeOf(node));

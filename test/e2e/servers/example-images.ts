@@ -1,5 +1,9 @@
 // Stand-ins for the images of Docker Hub that deploy/examples/visits uses, so that the example runs unchanged.
-import { loadPostgresVolumeImage } from '../../integration/lib/database-images.ts';
+import {
+  loadPostgresImage,
+  postgresData,
+  postgresVersion,
+} from '../../integration/lib/postgres-image.ts';
 import { loadGunicornImage } from '../../integration/lib/server-images.ts';
 import { outsideAddress } from '../../integration/testbed/network.ts';
 import type { Server } from '../../integration/testbed/server.ts';
@@ -23,7 +27,9 @@ export async function useMirror(server: Server): Promise<void> {
 export async function fillMirror(server: Server): Promise<void> {
   const postgres = `${mirrorAddress}/library/postgres:17-alpine`;
   const python = `${mirrorAddress}/library/python:3.13-alpine`;
-  await loadPostgresVolumeImage(server.engineSocket, postgres);
+  // The files have this machine's version, whatever the tag says.
+  const changes = [`VOLUME ${postgresData}`, `ENV PG_MAJOR=${await postgresVersion()}`];
+  await loadPostgresImage(server.engineSocket, postgres, changes);
   const files = {
     // The image already has what the example installs.
     '/usr/bin/pip': '#!/bin/sh\n',

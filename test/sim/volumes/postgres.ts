@@ -8,8 +8,11 @@ const loadMs = 20_000;
 const encoder = new TextEncoder();
 
 export function simPostgres(copies: NodeCopies, files: RestoreFiles, clock: Clock) {
-  const isUpgraded = (path: string): boolean =>
-    copies.writesOf(copies.nameOf(path.replace('/PG_VERSION', ''))).includes(upgradeRow);
+  /** A restored directory names no version, because the walks run other versions than these two. */
+  const versionIn = (directory: string): string => {
+    if (files.filled.has(directory)) return '';
+    return copies.writesOf(copies.nameOf(directory)).includes(upgradeRow) ? '18\n' : '15\n';
+  };
   const dataDirectoriesIn = async (top: string) => [
     { top, path: top, owner: { uid: 70, gid: 70 } },
   ];
@@ -18,7 +21,7 @@ export function simPostgres(copies: NodeCopies, files: RestoreFiles, clock: Cloc
     logFiles: {
       dataDirectories: dataDirectoriesIn,
       dataDirectoriesIn,
-      read: async (path: string) => encoder.encode(isUpgraded(path) ? '18\n' : '15\n'),
+      read: async (path: string) => encoder.encode(versionIn(path.replace('/PG_VERSION', ''))),
     },
     /** The directory gets its content at once, which nothing can see before the load has ended. */
     fillEmpty: async (target: string) => {

@@ -1,7 +1,6 @@
 // The jobs of `PostgresUpgrade`. They fill a new directory beside the volume, which a restore's `swap` puts in place.
 import { isShoalError, refused } from '../../../common/pure/errors.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
-import { decodeUtf8 } from '../../../common/pure/text/utf8.ts';
 import { orUndefined } from '../../../common/run/failures.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import {
@@ -16,6 +15,7 @@ import { mounts } from '../../volumes/users.ts';
 import type { DataDirectory } from '../rewind/port.ts';
 import { taskLogin } from '../rewind/server.ts';
 import type { VolumeRestore, VolumeRestoreParts } from '../volume-restore.ts';
+import { majorIn } from './file-versions.ts';
 import { initializeFor, readCluster } from './fit.ts';
 import { oldPath, ownFilesScript } from './own-files.ts';
 import { reindex } from './reindex.ts';
@@ -120,7 +120,7 @@ export class UpgradeJobs {
     if (volume === undefined || volume.isEmpty) return undefined;
     const found = [];
     for (const data of await logFiles.dataDirectoriesIn(volume.directory, signal)) {
-      const major = parseInt(decodeUtf8(await logFiles.read(`${data.path}/PG_VERSION`, 0, 8)), 10);
+      const major = await majorIn(logFiles, data);
       if (major === fromMajor || major === toMajor) found.push({ data, major });
     }
     const [first, second] = found;

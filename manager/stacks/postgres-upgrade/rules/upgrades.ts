@@ -47,9 +47,9 @@ export function upgradeOf(
 ): DatabaseUpgrade | string | undefined {
   const { spec, mount } = data;
   const isLeft = step.kind === 'collation' && leavesDirectory(images, data);
-  const convertsItself = step.kind === 'upgrade' && /upgrade[^/]*$/.test(imageOf(spec));
+  const isConverted = step.kind === 'upgrade' && convertsItself(spec);
   const next = dataOfSpec(view, spec).find(({ place }) => place === mount.place);
-  if (!isPostgresUpgrade(step) || isLeft || convertsItself || next === undefined) return undefined;
+  if (!isPostgresUpgrade(step) || isLeft || isConverted || next === undefined) return undefined;
   const row = volumeRow(view, mount.volume);
   if (row === undefined || mount.place.includes('/'))
     return `${mount.place} is not a whole local volume`;
@@ -67,6 +67,14 @@ export function upgradeOf(
     // The node checks it before it writes.
     directory: data.pgdata || images.get(imageOf(spec))?.pgdata || next.target,
   });
+}
+
+export function convertsItself(spec: ServiceSpec): boolean {
+  return /upgrade[^/]*$/.test(imageOf(spec));
+}
+
+export function isPostgresData({ target, pgdata, server }: DataMount): boolean {
+  return (server || databaseAtPath(target, [`PGDATA=${pgdata}`])) === 'PostgreSQL';
 }
 
 /** Up to version 17, the official image declares a `VOLUME` that covers a mount above it. Later versions need that higher mount. */
@@ -96,10 +104,9 @@ export function copiedData(
   const [source] = copy?.sources ?? [];
   if (!copy?.unfilled.size || source === undefined) return undefined;
   const namesake = source + spec.name.slice(stackOf(spec).length);
-  const isDatabase = ({ service, target, pgdata, server }: DataMount): boolean =>
-    service === namesake &&
-    (server || databaseAtPath(target, [`PGDATA=${pgdata}`])) === 'PostgreSQL';
-  const mount = dataRecord(view, source).find(isDatabase);
+  const mount = dataRecord(view, source).find(
+    (one) => one.service === namesake && isPostgresData(one),
+  );
   const [place] = copy.unfilled.entries().find(([, from]) => from === mount?.volume) ?? [];
   if (mount === undefined || place === undefined) return undefined;
   const pgdata = pgdataIn(spec.task?.container?.env);

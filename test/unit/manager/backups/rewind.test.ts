@@ -409,6 +409,11 @@ describe('a restore', () => {
     expect(staged(rig).data).toBe(0);
   });
 
+  test('of lost data names the volumes that keep their newer data', async () => {
+    const { Consequences } = await (await withLostHome()).restore({ To: 'n3', DryRun: true });
+    expect(Consequences).toContain('These volumes stay as they are: uploads.');
+  });
+
   test('of lost data records the end of the log as the start of its loss', async () => {
     const rig = await withLostHome();
     const untilMs = Date.parse('2026-01-01T00:00:07Z');

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { backupCoverage } from '../../../../manager/backups/rules/backup-coverage.ts';
 import { restoreJob } from '../../../../manager/backups/volume-restore/restore-runner.ts';
+import { versionGuard } from '../../../../manager/backups/volume-restore/version-guard.ts';
 import { selectNews, selectProblems } from '../../../../manager/reports/notify/selection.ts';
 import { putMemory } from '../../../../manager/stacks/release/staging.ts';
 import { latestRelease } from '../../../../manager/stacks/rules/stack.ts';
@@ -190,6 +191,46 @@ it('replays a log to a time or to its end, beside the earlier snapshots of other
   await rig.deploy({ app }, at('1970-01-01T00:00:03Z'));
   expect(rig.jobs).toEqual(['shop_db d1', 'shop_up a2000']);
   expect(rig.view.row(Table.volumes, 'old_db').operation.replay.atMs).toBe(3000);
+});
+
+const postgres = (major) => ({
+  db: {
+    image: `postgres:${major}`,
+    volumes: [{ ...mounts[0], target: '/var/lib/postgresql/data' }],
+  },
+});
+
+it.each([
+  // The versions of the source, of its snapshot and of the copy.
+  [17, 15, 17, true],
+  [15, 17, 15, true],
+  [17, 17, 15, true],
+  [17, 15, 15, false],
+  [15, 15, 17, false],
+])('with a source on %i, a base of %i under %i is refused: %s', async (now, then, own, refused) => {
+  const rig = new Rig();
+  for (const id of ['n1', 'n2']) rig.nodeDescription(id, { levelMax: newestLevel });
+  await rig.deploy(postgres(now), project('shop'));
+  rig.hasSnapshots({ db: [{ id: 'd1', base: newLogBase({ image: `postgres:${then}` }) }] });
+  const list = rig.jobResult;
+  rig.jobResult = (job) => ({
+    ...list(job),
+    replay: objects.newLogReplay({ image: `postgres:${then}` }),
+  });
+  const refusal = `--data-from: the data is that of PostgreSQL ${then}, but old_db runs PostgreSQL ${own}. Deploy the copy from a Compose file that has the data's version`;
+  for (const id of ['d1', '1970-01-01T00:00:03Z'])
+    expect(textOf((await rig.plan(postgres(own), at(id))).Errors)).toBe(refused ? refusal : '');
+});
+
+it('has the node check data whose version the plan does not know', async () => {
+  const rig = new Rig();
+  for (const id of ['n1', 'n2']) rig.nodeDescription(id, { levelMax: newestLevel });
+  await rig.deploy(postgres(15), project('shop'));
+  rig.hasSnapshots({ db: [{ id: 'd1' }] });
+  await rig.start(postgres(17), at('d1'));
+  ReleasesRig.prototype.run.call(rig, 5000);
+  const { operation } = rig.view.row(Table.volumes, 'old_db');
+  expect(versionGuard(rig.view, 'old_db', operation).majors).toEqual(['17', '15']);
 });
 
 it('gives a copy no schedule and no alerts until they are allowed, unless 0.7.0 has made it', async () => {

@@ -319,6 +319,20 @@ describe('service update', () => {
 describe('after down', () => {
   const services = { db: redis(), web: {} };
 
+  test('PostgreSQL returns to the version of its restored files, and is upgraded again', async () => {
+    const rig = new Rig();
+    const newer = { db: postgres('postgres:18', { volumes: [mount('/var/lib/postgresql')] }) };
+    await rig.release({ ...newer, web: {} });
+    await rig.api.removeService(rig.caller.context, 'shop_db');
+    rig.run(1000);
+    rig.files.databaseVersion = '15';
+    const older = { db: postgres('postgres:15'), web: {} };
+    expect((await rig.release(older, ['leave/db/shop_data'])).State).toBe('succeeded');
+    expect(await rig.questions({ ...newer, web: {} })).toEqual([
+      expect.stringContaining('upgraded from PostgreSQL 15 to PostgreSQL 18'),
+    ]);
+  });
+
   test('a database keeps its digest', async () => {
     const rig = new Rig();
     await rig.moved(redis(), 'Redis 8.6', 'Redis 8.8');
