@@ -61,9 +61,11 @@ type VolumeFinding = Omit<VolumeProblem, 'Services'>;
 export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeProblem[] {
   const services = servicesWithMounts(view);
   const discarded = discardedVolumes(view);
-  const rows = view.rows(Table.volumes).filter(({ id }) => !discarded.has(id));
   const findings = [
-    ...rows.flatMap((row) => findingsOfVolume(view, row, nowMs)),
+    ...view
+      .rows(Table.volumes)
+      .flatMap((row) => findingsOfVolume(view, row, nowMs))
+      .filter(({ Kind, Volume }) => Kind !== 'home-unavailable' || !discarded.has(Volume)),
     ...services.flatMap((service) => findingsOfService(view, service)),
     ...leftCopies(view).flatMap((left) => givenUp(view, left)),
     ...writerFindings(view, services),

@@ -42,13 +42,14 @@ export function leavingVolumes(view: StoreView, node: NodeRow): readonly Leaving
       volumeRow(view, name)?.home.nodeId !== node.id,
   );
   const discarded = discardedVolumes(view);
-  const describe = (Name: string, judged: VolumeOutcome | undefined): readonly LeavingVolume[] => {
-    const verdict = judged?.Fate === 'blocked' && discarded.has(Name) ? leftToExpire : judged;
+  const fateOf = (row: VolumeRow): VolumeOutcome | undefined =>
+    !isReporting(node) && discarded.has(row.id) ? leftToExpire : judgeHome(view, node, row);
+  const describe = (Name: string, verdict: VolumeOutcome | undefined): readonly LeavingVolume[] => {
     const users = slotsUsing(view, Name).map(({ service }) => service.current.spec.name);
     return verdict ? [{ Name, Services: [...new Set(users)].toSorted(), ...verdict }] : [];
   };
   const listed = [
-    ...homes.flatMap((row) => describe(row.id, judgeHome(view, node, row))),
+    ...homes.flatMap((row) => describe(row.id, fateOf(row))),
     ...standbys,
     ...copies.flatMap((copy) => describe(copy.name, judgeCopy(view, node, copy))),
   ];
