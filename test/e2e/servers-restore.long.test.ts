@@ -14,7 +14,7 @@ import { Servers } from '../integration/testbed/servers.ts';
 import { Pebble } from '../lib/peers/pebble.ts';
 import { root } from '../tidy/repository.ts';
 import { outputOf } from './lib/clients.ts';
-import { fillMirror, mirrorAddress, useMirror } from './servers/example-images.ts';
+import { fillMirror, mirrorAddress, ownPostgresTag, useMirror } from './servers/example-images.ts';
 import { installOnLaptop } from './servers/laptop.ts';
 
 const domain = 'visits.test';
@@ -64,6 +64,9 @@ afterAll(() => started.disposeAsync(), 120_000);
 describe('the example project', { timeout: 600_000 }, () => {
   test('serves over HTTPS, and the status names its missing backup', async () => {
     await fs.cp(join(root, 'deploy/examples/visits'), atHome('visits'), { recursive: true });
+    const file = atHome('visits/compose.yaml');
+    const text = await fs.readFile(file, 'utf8');
+    await fs.writeFile(file, text.replaceAll('postgres:17-alpine', ownPostgresTag));
     await fs.writeFile(atHome('visits/.env'), `DB_PASSWORD=sesame\nDOMAIN=${domain}\n`);
     await shoal(`route config --acme-directory ${pebble.directory} --acme-ca ${pebble.serverFile}`);
     await shoal(`deploy --yes --project-directory ${atHome('visits')}`);

@@ -5,9 +5,15 @@ import type { BackupSnapshot, VersionGuard } from '../../../proto/gen/backups.ts
 import { Table, type VolumeOperation } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { imageOf } from '../../images/rules/image-fetch.ts';
-import { dataOfSpec, knownImages, versionOf } from '../../stacks/data/rules/data-record.ts';
+import {
+  dataOfSpec,
+  dataRecord,
+  knownImages,
+  versionOf,
+} from '../../stacks/data/rules/data-record.ts';
 import { convertsItself, isPostgresData } from '../../stacks/postgres-upgrade/rules/upgrades.ts';
 import { activeRelease, partsOf, stackOf } from '../../stacks/rules/stack.ts';
+import { isJobSpec } from '../../store/job.ts';
 import type { StoreView } from '../../store/view.ts';
 import { possibleUsers } from '../../volumes/rules/users.ts';
 
@@ -17,10 +23,14 @@ export function versionGuard(
   name: string,
   { source, stack = '' }: Partial<VolumeOperation> = {},
 ): VersionGuard | undefined {
-  const release = source && activeRelease(view.row(Table.stacks, stack));
-  if (release) {
+  if (source) {
+    const row = view.row(Table.stacks, stack);
+    const release = activeRelease(row);
+    const [sourceStack] = row?.memory.copy?.sources ?? [];
+    // A failed release that brings the old files back brings the old version back too.
+    if (release === undefined || sourceStack === undefined) return undefined;
     const specs = partsOf(view, release).flatMap(({ spec }) => spec.service ?? []);
-    return copyGuard(view, { name, from: source.name }, specs);
+    return copyGuard(view, { name, from: source.name, sourceStack }, specs);
   }
   const server = serverOn(view, name);
   if (server === undefined) return undefined;
@@ -38,12 +48,15 @@ export function refuseOtherBase(view: StoreView, name: string, { base }: BackupS
 /** For a volume of `--data-from`. The release upgrades the copy only from the version that its source runs now. */
 export function copyGuard(
   view: StoreView,
-  { name, from }: { readonly name: string; readonly from: string },
+  { name, from, sourceStack }: Readonly<Record<'name' | 'from' | 'sourceStack', string>>,
   specs: readonly ServiceSpec[],
 ): VersionGuard | undefined {
   const server = serverOn(view, name, specs);
   if (server === undefined) return undefined;
-  const { major = '' } = serverOn(view, from) ?? {};
+  const { image = '' } =
+    dataRecord(view, sourceStack).find((one) => one.volume === from && isPostgresData(one)) ?? {};
+  // The copy's release learns the version of the source's image, which the source may not know.
+  const [major = ''] = [server.stack, sourceStack].flatMap((one) => majorsOf(view, one, image));
   const upgraded = major !== '' && Number(major) < Number(server.major) ? [major] : [];
   const advice = `${server.name} runs PostgreSQL ${server.major}. Deploy the copy from a Compose file that has the data's version`;
   return { majors: [server.major, ...upgraded], advice };
@@ -60,7 +73,7 @@ function serverOn(
   name: string,
   specs: readonly ServiceSpec[] = possibleUsers(view, name).map(({ current }) => current.spec),
 ): Readonly<Record<'name' | 'stack' | 'major', string>> | undefined {
-  for (const spec of specs.filter((one) => !convertsItself(one))) {
+  for (const spec of specs.filter((one) => !isJobSpec(one) && !convertsItself(one))) {
     const stack = stackOf(spec);
     const [major] = majorsOf(view, stack, imageOf(spec));
     if (major && dataOfSpec(view, spec).some((one) => one.volume === name && isPostgresData(one)))

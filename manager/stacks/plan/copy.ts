@@ -132,7 +132,10 @@ function planVolumes(
   for (const { text, isDump, image = '', refusal: given, ...source } of sources) {
     const { name, nodeId, snapshot } = source;
     const own = counterpart(draft, project, from, name);
-    const guard = own === undefined ? undefined : copyGuard(view, { name: own, from: name }, specs);
+    const guard =
+      own === undefined
+        ? undefined
+        : copyGuard(view, { name: own, from: name, sourceStack: from }, specs);
     const refusal = given ?? whyUnreadable(majorsOf(view, from, image), guard);
     if (own === undefined || pairs.has(own)) left.push(name);
     else if (hasData(draft, own)) refuse(`volume ${own} exists: remove it, or choose another name`);

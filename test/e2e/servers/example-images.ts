@@ -9,6 +9,8 @@ import { outsideAddress } from '../../integration/testbed/network.ts';
 import type { Server } from '../../integration/testbed/server.ts';
 
 export const mirrorAddress = `${outsideAddress}:5000`;
+/** The same image under a tag that names its real version. A restore trusts the tag of a service that was never updated. */
+export const ownPostgresTag = `postgres:${await postgresVersion()}-alpine`;
 
 /** Makes the server's engine, or the one that it gets later, pull from the mirror. */
 export async function useMirror(server: Server): Promise<void> {
@@ -43,5 +45,7 @@ export async function fillMirror(server: Server): Promise<void> {
       (name) => `/usr/lib/python3/dist-packages/${name}`,
     ),
   });
-  await server.must('for image; do docker push -q "$image"; done', postgres, python);
+  const honest = `${mirrorAddress}/library/${ownPostgresTag}`;
+  await server.must('docker tag "$1" "$2"', postgres, honest);
+  await server.must('for image; do docker push -q "$image"; done', postgres, honest, python);
 }

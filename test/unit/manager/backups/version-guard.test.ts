@@ -2,8 +2,9 @@
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { versionGuard } from '../../../../manager/backups/volume-restore/version-guard.ts';
 import { newLogBase } from '../../../../proto/gen/backups.ts';
-import { NodeState } from '../../../../proto/gen/objects.ts';
+import { newCheckpointCopy, NodeState } from '../../../../proto/gen/objects.ts';
 import { newContainerSpec, newMount, MountType } from '../../../../proto/gen/specs.ts';
 import { admin, BackupsRig } from '../../../lib/manager/backups-rig.ts';
 
@@ -50,6 +51,12 @@ test('a recovery takes any version once the service is removed, as its advice sa
   await rig.api.removeService(admin, 'db');
   await rig.restore({ To: 'n3' });
   expect([guardOf(rig), rig.volume().home.nodeId]).toEqual([undefined, 'n3']);
+});
+
+test("a failed release's return to the old version is not limited", async () => {
+  const rig = await backedUp('postgres:18');
+  const source = newCheckpointCopy({ id: 'c1', name: 'data' });
+  expect(versionGuard(rig.view, 'data', { source, stack: '' })).toBeUndefined();
 });
 
 test.each([

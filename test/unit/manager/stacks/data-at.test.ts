@@ -233,6 +233,22 @@ it('has the node check data whose version the plan does not know', async () => {
   expect(versionGuard(rig.view, 'old_db', operation).majors).toEqual(['17', '15']);
 });
 
+it("takes the source's version from what the copy's release has learned", async () => {
+  const rig = new Rig();
+  for (const id of ['n1', 'n2']) rig.nodeDescription(id, { levelMax: newestLevel });
+  await rig.deploy({ db: { ...postgres(15).db, image: 'acme/db:1' } }, project('shop'));
+  rig.hasSnapshots({ db: [{ id: 'd1' }] });
+  await rig.start(postgres(17), at('d1'));
+  ReleasesRig.prototype.run.call(rig, 5000);
+  const row = rig.view.row(Table.stacks, 'old');
+  const [{ image }] = rig.view.row(Table.stacks, 'shop').memory.data.mounts;
+  const images = [objects.newImagePaths({ image, database: 'PostgreSQL 15' })];
+  const data = objects.newStackData({ ...row.memory.data, images });
+  rig.fixture.change({ ops: [putMemory(row, { data })] });
+  const { operation } = rig.view.row(Table.volumes, 'old_db');
+  expect(versionGuard(rig.view, 'old_db', operation).majors).toEqual(['17', '15']);
+});
+
 it('gives a copy no schedule and no alerts until they are allowed, unless 0.7.0 has made it', async () => {
   const rig = await production();
   rig.hasSnapshots({});
