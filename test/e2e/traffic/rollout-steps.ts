@@ -57,9 +57,7 @@ export function rolloutSteps(cluster: TrafficCluster): void {
     const minute = sleep(60_000);
     await using load = loadRoute(bed.host(2), 'api', 4);
     const bad = await host.shoal('service', 'update', '--env-add=STATUS=500', 'api');
-    expect(bad.stderr).toMatch(
-      /update rolled back because the new tasks failed .* requests served/,
-    );
+    expect(bad.stderr).toMatch(/rollback completed after the new tasks failed .* requests served/);
     await minute;
     const { requests, badStatuses, socketErrors } = await load.stop();
     console.log(`${badStatuses} of ${requests} requests failed\n${bad.stderr}`);
