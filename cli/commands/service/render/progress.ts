@@ -126,7 +126,7 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
       ...(overall === before.overall ? [] : [overall]),
       ...added.lines,
       ...rollback.lines,
-      ...(news === '' || news === before.news || rollback.lines.length > 0 ? [] : [news]),
+      ...(news === '' || news === before.news || news === rollback.cause ? [] : [news]),
       ...stability.lines,
     ],
     slots,

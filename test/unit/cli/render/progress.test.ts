@@ -15,6 +15,7 @@ interface Look {
   readonly tasks: readonly TaskFacts[];
   readonly update?: string;
   readonly message?: string;
+  readonly condition?: object;
   readonly spec?: Readonly<Record<string, unknown>>;
 }
 
@@ -26,7 +27,7 @@ function watch(
   let progress: Progress = startProgress;
   let verdict: ProgressOutcome = { kind: 'waiting' };
   const lines: string[] = [];
-  for (const { atMs, tasks, update, message = 'task died', spec = {} } of looks) {
+  for (const { atMs, tasks, update, message = 'task died', spec = {}, condition } of looks) {
     expect(verdict.kind).toBe('waiting');
     const more = update === undefined ? {} : { UpdateStatus: { State: update, Message: message } };
     const service = readService(serviceJson({ id: 's1', name: 'web', replicas, more, spec }));
@@ -34,6 +35,7 @@ function watch(
     const step = stepProgress(progress, {
       service,
       tasks: seen,
+      condition,
       nowMs: atMs,
       isRollbackWanted,
     });
@@ -204,6 +206,19 @@ describe('stepProgress', () => {
         '600 verify: service web converged',
       ],
     });
+  });
+
+  test.each([
+    ['rollback_started', 'rolled back', ['service rolled back: rolled back', 'counted']],
+    ['rollback_completed', 'counted', ['service rolled back: counted']],
+  ])('a poll that first sees %s prints the final count once', (update, message, expected) => {
+    const condition = { State: 'done', Update: { Code: 'verdict', Message: 'counted' } };
+    const looks = [
+      { atMs: 0, tasks: [running], update: 'updating' },
+      { atMs: 200, tasks: [running], update, message, condition },
+    ];
+    const lines = watch(1, looks).lines.filter((line) => /rolled back|counted/.test(line));
+    expect(lines).toEqual(expected.map((line) => `200 ${line}`));
   });
 
   test('a rollback that was asked for converges like any change', () => {
