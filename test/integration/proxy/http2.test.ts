@@ -248,6 +248,27 @@ describe('an h2c task', () => {
     expect([uploaded, downloaded]).toEqual([up, down]);
   });
 
+  it('may respond in the packet that lets the end of an upload pass', async () => {
+    const connected = Promise.withResolvers<Socket>();
+    await using tasks = await startBackends(1, connected.resolve);
+    await stage.route([routeTo('web.test', tasks, { h2c: true })]);
+    const { pid } = stage.daemon.client.status();
+    const upload = stage.http2().request(post);
+    const task = (await connected.promise).resume();
+    const noWindow = frame(4, 0, 0, [0, 4, 0, 0, 0, 0]);
+    task.write(noWindow);
+    await sleep(200);
+    upload.end();
+    await sleep(200);
+    const windowUpdate = frame(8, 0, 1, [0, 0, 1, 0]);
+    const status204 = frame(1, 5, 1, [0x89]);
+    task.write(Buffer.concat([windowUpdate, status204]));
+    const [head] = await once(upload, 'response', { signal: AbortSignal.timeout(20_000) });
+    expect(head[':status']).toBe(204);
+    await stage.daemon.client.stats(never);
+    expect(stage.daemon.client.status().pid).toBe(pid);
+  });
+
   it('fails a response that its connection cuts short, and answers 502 if it speaks HTTP/1.1', async () => {
     await using tasks = await startH2cTasks(1, (stream) => {
       stream.respond({ ':status': 200 });

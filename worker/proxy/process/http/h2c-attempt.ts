@@ -81,7 +81,8 @@ export class H2cAttempt implements Attempt {
   abort(): void {
     this.#owner = undefined;
     // This resets the stream with CANCEL. `close` may defer the reset, and Node loops forever if it destroys the stream without one.
-    if (this.#stream !== undefined) addAbortSignal(cancelled, this.#stream);
+    // Node aborts the process if a stream that awaits its trailers is cancelled while its session reads a packet.
+    if (this.#stream !== undefined) setImmediate(addAbortSignal, cancelled, this.#stream);
   }
 
   #listen(stream: ClientHttp2Stream, method: string): void {
