@@ -1,6 +1,7 @@
 // The commands that the remedies of volumes name, with their arguments filled in.
 import { asId } from '../../../common/pure/ids.ts';
 import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
+import { compareText } from '../../../common/pure/text/text.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { nodeMatcher } from '../../specs/nodes/constraint.ts';
 import { nodeName, nodesNamed, nodeRef, nodeRefOf } from '../../specs/nodes/names.ts';
@@ -18,12 +19,13 @@ import { backupRepository } from '../../backups/rules/backups.ts';
 import { lostBackupNote } from '../../backups/rules/lost-backup.ts';
 import { logWindow } from '../../backups/rules/log-reports.ts';
 
-/** Names a node that could become the volume's home, if possible one that the constraints of its services allow. */
+/** Names the first node by name that could become the volume's home, if possible one that the constraints of its services allow. */
 export function spareNode(view: StoreView, row: VolumeRow): string {
   const open = view
     .nodes()
     .filter((node) => node.id !== row.home.nodeId && isReporting(node))
-    .filter(({ spec }) => spec.availability === NodeAvailability.active);
+    .filter(({ spec }) => spec.availability === NodeAvailability.active)
+    .toSorted((left, right) => compareText(nodeName(left), nodeName(right)));
   return nodeRefOf(view, (open.find(nodeMatcher(constraintsOf(view, row))) ?? open[0])?.id);
 }
 
