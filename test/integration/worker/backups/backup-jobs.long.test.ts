@@ -271,7 +271,7 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
     expect(snapshots).toHaveLength(1);
   });
 
-  it("stores a command's output, which is dumped and not restored", async () => {
+  it("stores a command's output, which a job that cannot load it does not restore", async () => {
     const volume = await newVolume('command');
     await startContainer('command');
     const node = client('command');
@@ -284,7 +284,7 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
     const expected = Array.from({ length: 1_000_000 }, (_, index) => `${index + 1}\n`).join('');
     expect((await text(node.dump('latest', signal))) === expected).toBe(true);
     await expect(node.restore('stage', { name: 'command', ...home }, signal)).rejects.toThrow(
-      /output of a backup command.*restic dump \w{8} dump/,
+      /snapshot \w{8} is a dump: upgrade all managers/,
     );
     expect(await contentOf(volume)).toBe('first');
   });
