@@ -376,6 +376,8 @@ export interface StackRemoval {
   readonly Interrupted?: string | undefined;
   /** Says which sites of other stacks have lost their login service. */
   readonly LostLogin?: string | undefined;
+  /** Says which of the removed volumes still have their data on a node that has left the cluster. */
+  readonly LeftData?: readonly string[] | undefined;
   /** What could not be removed, and why. */
   readonly Warnings: readonly string[];
 }

@@ -145,6 +145,10 @@ async function checkNothingLeft(cluster: WalkCluster, user: User): Promise<void>
     .filter(({ words, outcome }) => words[0] === 'deploy' && outcome?.code !== 0)
     .flatMap(({ text }) => /^Restored volume (\S+)/m.exec(text)?.[1] ?? []);
   for (const name of restored) await user.run(['volume', 'rm', name], agreeing);
+  // A node that was out of the cluster during a removal has joined again.
+  for (const { text } of user.commands.filter(({ words }) => words.includes('--volumes')))
+    for (const [, command] of text.matchAll(/joins again, delete the data with "shoal (.+)"/g))
+      await user.run(splitWords('a remedy', command), agreeing);
   const hasOnlyVolumes = async () =>
     (await cluster.leftovers()).every((one) => one.startsWith('volume'));
   await until(cluster, releaseMs / 2, hasOnlyVolumes);

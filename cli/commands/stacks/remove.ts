@@ -53,6 +53,7 @@ export async function runStackRm(
   const removal = await remove(context, current, { ...flags, spared }, signal);
   if (hasWarned !== true) context.err(interruptionNote(removal));
   if (removal.LostLogin) context.err(`WARNING: ${printable(removal.LostLogin)}\n`);
+  for (const text of removal.LeftData ?? []) context.err(`WARNING: ${printable(text)}\n`);
   const lines = [
     ...removal.Services.map((service) => `removed service ${service}`),
     ...removal.RemovedVolumes.map((volume) => `removed volume ${volume}`),

@@ -1,4 +1,5 @@
 import { shortList } from '../../../common/pure/text/phrases.ts';
+import { shellQuote } from '../../../common/pure/text/shell-quote.ts';
 import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import type { VolumeApi } from '../../../proto/ports/volume-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
@@ -23,6 +24,7 @@ import {
 } from '../rules/stack.ts';
 import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isOver } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
@@ -127,10 +129,7 @@ export async function removeStack(
         (error: unknown) => noteKept(Warnings, what, withoutUsers(caller, error)),
       );
     await removeServices(lock, [...services, ...oneOffsOfStack(view, stack)]);
-    if (withVolumes && maintenanceOf(view, stack))
-      await lock.write((now) => endMaintenance(now, stack) ?? stagingChange([]));
-    if (withVolumes)
-      await lock.write((now) => ({ ...stagingChange([]), ...purgeLogs(now, stack) }));
+    if (withVolumes) await removeMaintenanceAndLogs(view, lock, stack);
     for (const { kind, spec, removal } of objectsOfStack(view, stack))
       await remove(`the ${kind} ${spec.name}`, lock.write(removal));
     const doomed = volumes.filter((name) => withVolumes && !spared.includes(name));
@@ -142,6 +141,7 @@ export async function removeStack(
     );
     for (const name of seeds) await lock.write((now) => endSeedChange(now, name));
     const existing = volumes.filter((name) => isStored(view, name));
+    const rows = existing.flatMap((name) => volumeRow(view, name) ?? []);
     const earlier = withVolumes && resumed ? resumed.StoredVolumes : [];
     const RemovedVolumes = [...new Set([...earlier, ...seeds])].filter(
       (name) => !isStored(view, name),
@@ -161,7 +161,8 @@ export async function removeStack(
     await lock.write((_, row) => lastChange(row, left, withVolumes));
     const Services = services.map(({ current }) => shortName(stack, current.spec)).toSorted();
     const LostLogin = lostLoginText(view, caller, services);
-    return { Services, RemovedVolumes, KeptVolumes, Warnings, Interrupted, LostLogin };
+    const LeftData = leftDataTexts(view, rows, RemovedVolumes);
+    return { Services, RemovedVolumes, KeptVolumes, Warnings, Interrupted, LostLogin, LeftData };
   };
   return await lock.hold(prepare, work, submitAnyway);
 }
@@ -171,6 +172,31 @@ async function removeServices(lock: StackLock, all: readonly ServiceRow[]): Prom
   const guarded = all.filter(({ current }) => routesOf(current.spec).some(restrictsAccess));
   for (const some of [all.filter((one) => !guarded.includes(one)), guarded])
     await Promise.all(some.map(({ id }) => lock.write((now) => removeServiceChange(now, id))));
+}
+
+async function removeMaintenanceAndLogs(
+  view: StoreView,
+  lock: StackLock,
+  stack: string,
+): Promise<void> {
+  if (maintenanceOf(view, stack))
+    await lock.write((now) => endMaintenance(now, stack) ?? stagingChange([]));
+  await lock.write((now) => ({ ...stagingChange([]), ...purgeLogs(now, stack) }));
+}
+
+/** Names the `removed` volumes of which only the row was deleted, because their home has left the cluster. */
+function leftDataTexts(
+  view: StoreView,
+  rows: readonly VolumeRow[],
+  removed: readonly string[],
+): readonly string[] | undefined {
+  const texts = rows
+    .filter((row) => removed.includes(row.id) && row.home.nodeId !== '' && !homeNode(view, row))
+    .map(
+      ({ id, home: { nodeName: node } }) =>
+        `the data of volume ${id} stays on ${node}, which was removed from the cluster; if ${node} joins again, delete the data with "shoal volume rm ${shellQuote(id)} --node ${shellQuote(node)}"`,
+    );
+  return texts.length > 0 ? texts : undefined;
 }
 
 /** Names the sites that ask one of the `removed` services. A stack token does not learn their names. */

@@ -237,6 +237,16 @@ it('names the way on if "stack rm --volumes" meets a dead node', async () => {
   expect(await remove()).toMatchObject({ RemovedVolumes: ['shop_data'], Warnings: [] });
 });
 
+it('says that "stack rm --volumes" leaves the data on a removed node', async () => {
+  const rig = await removedOnDeadNode();
+  const remove = () => rig.api.stacks.remove(rig.caller, 'shop', true);
+  expect((await remove()).LeftData).toBeUndefined();
+  rig.fixture.change(removeNodeChange(rig.view, 'n1', false));
+  expect((await remove()).LeftData).toEqual([
+    expect.stringMatching(/stays on n1.*"shoal volume rm shop_data --node n1"/),
+  ]);
+});
+
 it.each(['is down', 'was removed'])(
   'names the recovery for a deploy whose data is on a node that %s',
   async (state) => {
