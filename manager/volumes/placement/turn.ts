@@ -10,6 +10,7 @@ import { deadlines } from '../../deadlines.ts';
 import { isExcludedBy } from '../../lifecycle/fitness.ts';
 import type { Activity } from '../../operations/activity.ts';
 import { onVolumes, readsOf, rulingOn } from '../../operations/ruling.ts';
+import { nodesAwaitingWork } from '../../operations/turns.ts';
 import { isServing } from '../../operations/work.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { partsOf, serviceOfPart } from '../../stacks/rules/stack.ts';
@@ -31,6 +32,7 @@ import {
 } from '../rules/changes.ts';
 import { homeNode } from '../rules/copies.ts';
 import { homedRows } from '../rules/gate.ts';
+import { closedHomeHold } from '../rules/holds.ts';
 import { boundUses } from '../rules/mounts.ts';
 import { activeStandby, liveReports } from '../../standby/rules/pairs.ts';
 import { slotsBoundTo } from '../rules/users.ts';
@@ -93,12 +95,15 @@ function isNeededBy(view: StoreView, release: Release, row: VolumeRow): boolean 
   const wantsStandby = users.some(({ current }) => current.spec.volumes?.standbys.has(row.id));
   if (wantsStandby && !activeStandby(row)) return true;
   const isIdle = !isServing(view, row);
-  const isPaused = home?.spec.availability === NodeAvailability.pause;
+  const isClosedTo = ({ serviceId }: TaskRow): boolean =>
+    closedHomeHold(view, row, nodesAwaitingWork(view, view.service(serviceId))) !== undefined;
+  const cannotStart = (task: TaskRow): boolean =>
+    isClosedTo(task) || taskCode(task, view) === 'no-node';
   const isSplit = (task: TaskRow): boolean =>
     homedRows(view, boundUses(view, task)).some((one) => one.home.nodeId !== row.home.nodeId);
   return users
     .flatMap(({ id }) => view.tasksOfService(id).filter(isUnplaced))
-    .some((task) => isSplit(task) || (isIdle && (isPaused || taskCode(task, view) === 'no-node')));
+    .some((task) => isSplit(task) || (isIdle && cannotStart(task)));
 }
 
 /** The change set that lets the operation stop its tasks, go on with its copy, or wait. Undefined if the store says so already. */
