@@ -9,10 +9,13 @@ import { TaskGroup } from '../../../common/run/task-group.ts';
 import { newMoveEndRequest } from '../../../proto/gen/moves.ts';
 import { nodeName, nodeNameOf } from '../../specs/nodes/names.ts';
 import { activeOperation, stopsTasks } from '../rules/changes.ts';
+import { usersOf } from '../rules/groups/group-volumes.ts';
 import { describeVolume, isHostPath } from '../rules/policy.ts';
 import { volumeRow } from '../rules/users.ts';
+import { isServing } from '../../operations/work.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { isUnplaced } from '../../store/task-state.ts';
 import { openMoveStream, runPass, type MovePair, type MoveStream } from './move-streams.ts';
 import type { OperationRun, OperationRunner } from '../operation.ts';
 import { runStep } from '../../leader/node-step.ts';
@@ -50,10 +53,11 @@ export function moveRunner(parts: MoveRunnerParts): OperationRunner {
   };
 }
 
-/** Copies while the tasks run, for as long as the passes get shorter. Returns their number. */
+/** Copies while the tasks run, for as long as the passes get shorter and the copy is not urgent. Returns their number. */
 export async function copyLive(
   clock: Clock,
   pass: (number: number) => Promise<void>,
+  isUrgent: () => boolean = () => false,
 ): Promise<number> {
   let previousMs = Infinity;
   for (let number = 1; ; number += 1) {
@@ -61,6 +65,7 @@ export async function copyLive(
     await pass(number);
     const tookMs = clock.nowMs() - startMs;
     if (number === livePassesMax || tookMs >= previousMs || tookMs < shortPassMs) return number;
+    if (isUrgent()) return number;
     previousMs = tookMs;
   }
 }
@@ -108,12 +113,26 @@ class MoveAttempt {
     const isStopped = this.#run.volumes.some(({ id }) => stopsTasks(this.#volume(id)));
     const pass = (number: number): Promise<void> =>
       runPass(pairs, { number, last: false }, this.#group);
-    const passes = isStopped ? 0 : await copyLive(this.#parts.clock, pass);
+    const passes = isStopped ? 0 : await copyLive(this.#parts.clock, pass, () => this.#isOutage());
     await this.#run.stopTasks();
     for (const name of uncreated)
       if ((await this.#open(name, 'source')).ready.exists)
         throw new ShoalError('unavailable', `volume ${name} was created while the move began`);
     await runPass(pairs, { number: passes + 1, last: true }, this.#group);
+  }
+
+  /**
+   * True if no task runs on the volumes and one waits for a node, as on a drained home after a restore or a failed move.
+   * Nothing writes then, so a second live pass only adds to the downtime. The first one remains, because the move can be cancelled during it.
+   */
+  #isOutage(): boolean {
+    const { view } = this.#parts.proposer;
+    const { volumes } = this.#run;
+    const users = usersOf(view, volumes);
+    return (
+      !volumes.some((row) => isServing(view, row)) &&
+      users.some(({ id }) => view.tasksOfService(id).some(isUnplaced))
+    );
   }
 
   async #openPair(name: string, earlierBytes: number): Promise<MovePair> {

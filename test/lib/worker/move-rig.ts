@@ -18,12 +18,17 @@ import { leadVolumes } from '../../../manager/volumes/cluster-volumes.ts';
 import {
   newNodeDescription,
   newNodeStatus,
+  newTaskDesired,
+  newTaskNetwork,
+  newTaskPlacement,
   newVolume,
   newVolumeHome,
   NodeState,
   Table,
+  TaskState,
   VolumeOperationKind,
 } from '../../../proto/gen/objects.ts';
+import * as specs from '../../../proto/gen/specs.ts';
 import { LocalCopies, type CopyRepair } from '../../../worker/volumes/local-copies.ts';
 import { moveDestination } from '../../../worker/volumes/moves/move-destination.ts';
 import { moveSource } from '../../../worker/volumes/moves/move-source.ts';
@@ -103,6 +108,23 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
     const home = newVolumeHome({ nodeId: 'a', generation: 1, lineage, established, hadData });
     const value = newVolume({ id, home });
     this.proposer.fixture.change({ ops: [createOp({ kind: 'volume', value })] });
+  }
+
+  /** Adds a service that mounts the volume, with a task on each node. A task whose node id is empty waits for a node. */
+  addTasks(source: string, nodeIds: readonly string[]): void {
+    const { fixture } = this.proposer;
+    const mounts = [specs.newMount({ type: specs.MountType.volume, source })];
+    const task = specs.newTaskSpec({ container: specs.newContainerSpec({ mounts }) });
+    const defaultPolicy = specs.VolumePolicy.volumesExclusive;
+    const volumes = specs.newVolumeSettings({ defaultPolicy, firstSlot: 1 });
+    fixture.service('db', { spec: specs.newServiceSpec({ name: 'db', task, volumes }) });
+    for (const nodeId of nodeIds)
+      fixture.task(`task-${nodeId}`, {
+        serviceId: 'db',
+        desired: newTaskDesired({ state: TaskState.running }),
+        network: newTaskNetwork({ allocatedAtMs: 1 }),
+        placement: nodeId === '' ? undefined : newTaskPlacement({ nodeId, placedAtMs: 1 }),
+      });
   }
 
   /** Begins a move of all volumes. */

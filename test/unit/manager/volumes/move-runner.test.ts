@@ -140,6 +140,19 @@ describe('a move', () => {
       expect((world.passes[index]?.atMs ?? 0) - (changedSinceMs ?? NaN)).toBeOneOf([1, 2]);
   });
 
+  test.each([
+    { others: 'no other task runs', nodeIds: [], live: 1 },
+    { others: 'another task runs', nodeIds: ['a'], live: 3 },
+  ])('makes $live live passes if a task waits and $others', async ({ nodeIds, live }) => {
+    const world = new World();
+    world.rig.addTasks('data', ['', ...nodeIds]);
+    world.passMs = [9000, 3000, 1000];
+    world.rig.begin('b');
+    await world.clock.advance(20_000);
+    expect(world.passes.filter(({ isLive }) => isLive)).toHaveLength(live);
+    expect(world.rig.volumes[0]?.operation?.stoppedAtMs).toBeGreaterThan(0);
+  });
+
   test('compares the files that changed after the clock was set back', async () => {
     const world = new World();
     world.at('live pass', () => world.clock.shiftWall(-60_000));
