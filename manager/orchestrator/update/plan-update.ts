@@ -110,13 +110,13 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
   const restMs = pollPauseMs(now.clusterMs - status.startedAtMs);
   const fetching = image && { reason: `waiting for ${image.text}`, restMs };
   const hold = isDue
-    ? (fetching ??
-      updateHold(view, service, now.clusterMs) ??
+    ? (updateHold(view, service, now.clusterMs) ??
       allocationHold(view, service) ??
       nodeHold(view, service))
     : undefined;
   const noted = input.judge?.noted(status, slots.some(hasOldTask)) ?? status;
-  return proceed({ ...input, before, status: withHold(noted, hold), slots, hold }, now);
+  const held = withHold(noted, fetching ?? hold);
+  return proceed({ ...input, before, status: held, slots, hold, fetching }, now);
 }
 
 const nothing: UpdatePlan = {
@@ -179,6 +179,8 @@ interface Work extends Omit<UpdateInput, 'look'> {
   readonly slots: readonly SlotProgress[];
   /** Set while the update waits for a dependency or an allocation. It then replaces only unassigned tasks whose spec is not kept. */
   readonly hold: Hold | undefined;
+  /** Set while nodes fetch the image. The update then stops no assigned task, and replaces the others at its usual pace. */
+  readonly fetching?: (Hold & { readonly restMs: number }) | undefined;
 }
 
 /** The version that a rollback leaves may be the first to say that its program allows one instance. */
@@ -231,8 +233,9 @@ function advance(
 ): UpdatePlan {
   const { nextSlotMs, promotionMs: extraMs, completionMs } = delays;
   const canary = openCanary(work.status);
-  if (canary !== undefined && work.hold !== undefined && work.slots.some(hasOldTask)) {
-    const { restMs } = work.hold;
+  const hold = work.fetching ?? work.hold;
+  if (canary !== undefined && hold !== undefined && work.slots.some(hasOldTask)) {
+    const { restMs } = hold;
     return { ...nothing, status: work.status, wakeAtMs: restMs && now.nowMs + restMs };
   }
   if (canary !== undefined) {
@@ -342,7 +345,9 @@ function roll(work: Work, settings: UpdateSettings, now: DecideTime): UpdatePlan
   const restMs = successor ? remainingMs({ sinceMs: successor.runningSinceMs, delayMs }, now) : 0;
   if (restMs > 0) return { ...nothing, wakeAtMs: now.nowMs + restMs };
   const due = awaitsVerdict(work, settings) ? [] : inTurn(work.slots.filter((slot) => slot.isDue));
-  const next = nextSlots(work, { due, settings }, now);
+  const { fetching } = work;
+  const next = nextSlots(work, { due: fetching ? due.filter(isIdle) : due, settings }, now);
+  const wakeAtMs = earlier(next.wakeAtMs, fetching && now.nowMs + fetching.restMs);
   const count = work.grant(next.slots.length);
   // A held update replaces only tasks that will never start, so none is worth keeping.
   const order = work.hold === undefined ? settings.order : UpdateOrder.stopFirst;
@@ -353,7 +358,7 @@ function roll(work: Work, settings: UpdateSettings, now: DecideTime): UpdatePlan
   return {
     ...nothing,
     steps,
-    wakeAtMs: due.length > count ? next.wakeAtMs : undefined,
+    wakeAtMs: due.length > count ? wakeAtMs : undefined,
     more: count < next.slots.length,
   };
 }

@@ -159,6 +159,22 @@ describe('a start-first update that waits for room', () => {
   });
 });
 
+test('an update that waits for its image replaces pending tasks one at a time, and no other', () => {
+  const cluster = new Cluster(1, { replicas: 4, max: 1, order: 'stop-first' });
+  const missing = () => ({ hasFailed: false, text: 'image new on n1' });
+  const images = { ofUpdate: missing, missing, declaredPaths: () => new Map() };
+  const fetching = [new UpdateDecider(hasRoom, undefined, images), ...deciders.slice(1)];
+  const { rig } = cluster.update({ image: 'new', max: 4 });
+  const updated = () => rig.tasks('web').filter((task) => task.byUpdate);
+  for (const count of [1, 2, 3, 3]) {
+    rig.converge(fetching);
+    expect(updated()).toHaveLength(count);
+    for (const task of updated()) rig.report(task, TaskState.running);
+    rig.advance(1000);
+  }
+  expect(cluster.run(30).images).toEqual(['new', 'new', 'new', 'new']);
+});
+
 test('a task that is being stopped counts against the limit of its node', () => {
   const cluster = new Cluster(3, { replicas: 2, max: 1, order: 'start-first' });
   cluster.update({ image: 'new' }).run(20);
