@@ -197,6 +197,7 @@ export class Dispatcher implements DispatcherServer {
     try {
       const ready = { state: NodeState.nodeReady, message: '' };
       await writeHello(this.#writer, session, request.description, signal);
+      session.isOpening = false;
       this.#parts.log.at('info', 'node has a session', { nodeId });
       while (!signal.aborted) {
         feed.take();
@@ -217,6 +218,7 @@ export class Dispatcher implements DispatcherServer {
   }
 
   async heartbeat(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse> {
+    if (request.sessionId === '') this.#noteWaiting(call.peer.nodeId);
     const session = this.#sessions.current(request.sessionId, call);
     const periodMs = this.#detector.heartbeatPeriodMs;
     this.clocks.record(session.nodeId, request.wallMs, periodMs);
@@ -393,6 +395,14 @@ export class Dispatcher implements DispatcherServer {
     }
     this.#exchange.publish(nodeId);
     return session;
+  }
+
+  /** A node cannot send heartbeats while this manager opens its session, so its pings count instead. */
+  #noteWaiting(nodeId: NodeId): void {
+    const session = this.#sessions.get(nodeId);
+    if (session?.isOpening !== true) return;
+    this.#detector.recordLocal(session, session.heartbeat);
+    this.#exchange.publish(nodeId);
   }
 
   #close(session: NodeSession): void {

@@ -25,6 +25,8 @@ export interface NodeSession {
   heardAtMs: number;
   /** The heartbeat period at that time. */
   periodMs?: number;
+  /** True until the node's `ready` status is written. Only then does the node learn `id`. */
+  isOpening: boolean;
   /** True while the node is asked for extra heartbeats. */
   isSuspected: boolean;
   /** The description that opened the session, while the store lacks its warnings. */
@@ -112,6 +114,7 @@ export class Sessions {
       endpoints: undefined,
       heartbeat: newHeartbeatRequest(),
       heardAtMs: this.#parts.clock.nowMs(),
+      isOpening: true,
       isSuspected: false,
       unwritten: undefined,
       ended: new AbortController(),

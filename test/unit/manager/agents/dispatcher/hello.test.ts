@@ -1,6 +1,11 @@
 // What a manager stores of the description that opens a session.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { newMemoryPressure, newNodeDescription } from '../../../../../proto/gen/objects.ts';
+import { newHeartbeatRequest } from '../../../../../proto/gen/dispatcher.ts';
+import {
+  newMemoryPressure,
+  newNodeDescription,
+  NodeState,
+} from '../../../../../proto/gen/objects.ts';
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import { nodeId } from '../../../../lib/manager/store-proposer.ts';
 
@@ -58,4 +63,23 @@ test('a node under memory pressure goes down with that cause', async () => {
   expect(rig.fixture.view.node(nodeId('one'))?.status.message).toBe(
     'heartbeat failure after it ran short of memory',
   );
+});
+
+test('pings without a session id keep a node ready only while its session opens', async () => {
+  const stateAfterPings = async (): Promise<NodeState | undefined> => {
+    for (let count = 0; count < 9; count += 1) {
+      const answer = one.client.pulse(newHeartbeatRequest({ ping: true }), one.options);
+      await expect(answer).rejects.toMatchObject({ code: 'notFound' });
+      await rig.clock.advance(2000);
+    }
+    return rig.state('one');
+  };
+  await one.open();
+  const commit = rig.proposer.holdOnce();
+  const session = await one.open({ description: newNodeDescription({ engineAvailable: true }) });
+  expect(await stateAfterPings()).toBe(NodeState.nodeReady);
+  commit();
+  await rig.clock.settle();
+  expect(session.last?.sessionId).toBe('session-2');
+  expect(await stateAfterPings()).toBe(NodeState.nodeDown);
 });
