@@ -1,10 +1,17 @@
-import type { ContainerCreateBody, EngineApi, MountBody } from '../../common/ports/engine-api.ts';
+import type { Clock } from '../../common/ports/clock.ts';
+import type {
+  ContainerCreateBody,
+  ContainerDetails,
+  EngineApi,
+  MountBody,
+} from '../../common/ports/engine-api.ts';
 import { refused } from '../../common/pure/errors.ts';
 import { decodeUtf8 } from '../../common/pure/text/utf8.ts';
 import { containerPathOf } from '../../common/pure/volumes/image-volumes.ts';
 import { errorOf, unlessCode } from '../../common/run/failures.ts';
 import type { OfflineService } from '../../proto/gen/backups.ts';
 import { deadlines } from '../deadlines.ts';
+import { retryCall } from '../volumes/retrying-host.ts';
 import type { ContainerSpec } from '../../proto/gen/specs.ts';
 
 const label = 'shoal.offline';
@@ -14,6 +21,7 @@ const output = { lines: 5, charsMax: 300 };
 
 export interface OfflineParts {
   readonly engine: EngineApi;
+  readonly clock: Clock;
   /** Gets the service's image and files onto the node. Disposing of the result removes the secrets. */
   readonly prepareOffline: (
     service: OfflineService,
@@ -60,14 +68,20 @@ export class OfflineContainers {
     signal: AbortSignal,
     work: (container: OfflineContainer) => Promise<void>,
   ): Promise<void> {
-    const { engine, prepareOffline } = this.#parts;
+    const { engine, clock, prepareOffline } = this.#parts;
     const name = `shoal-offline-${run.service.assignment?.taskId ?? ''}`;
-    await using prepared = await prepareOffline(run.service, signal);
+    await using prepared = await retryCall(clock, () => prepareOffline(run.service, signal));
     this.#names.add(name);
     try {
-      await this.#remove(name, run.isOnLiveData === true, signal);
-      const { Id: id } = await engine.createContainer(name, bodyOf(prepared.body, run), signal);
-      await engine.startContainer(id, signal);
+      const { Id: id } = await retryCall(clock, async () => {
+        await this.#remove(name, run.isOnLiveData === true, signal);
+        return await engine.createContainer(name, bodyOf(prepared.body, run), signal);
+      });
+      // A start whose response was lost must not run the command a second time.
+      await retryCall(clock, async () => {
+        if ((await this.#state(id, signal)).Status === 'created')
+          await engine.startContainer(id, signal);
+      });
       await work({
         id,
         ending: () => this.#ending(id, signal),
@@ -99,31 +113,39 @@ export class OfflineContainers {
       .map(({ Id, Labels }) => ({ id: Id, isOnLiveData: Labels[label] === 'live' }));
   }
 
+  async #state(id: string, signal: AbortSignal): Promise<ContainerDetails['State']> {
+    const { engine, clock } = this.#parts;
+    return (await retryCall(clock, () => engine.inspectContainer(id, signal))).State;
+  }
+
   async #ending(id: string, signal: AbortSignal): ReturnType<OfflineContainer['ending']> {
     const { engine } = this.#parts;
-    const { State } = await engine.inspectContainer(id, signal);
-    if (State.Status === 'running') return undefined;
+    const state = await this.#state(id, signal);
+    if (state.Status === 'running') return undefined;
     const options = { stdout: true, stderr: true, follow: false, since: '', tty: false };
     const logs = await engine.containerLogs(id, { ...options, tail: output.lines }, signal);
     const lines = (await Array.fromAsync(logs)).flat().map(({ text }) => decodeUtf8(text));
     const text = lines.join(' ').replaceAll(/[\p{Cc}\s]+/gu, ' ');
-    return { code: State.ExitCode, output: text.trim().slice(-output.charsMax) };
+    return { code: state.ExitCode, output: text.trim().slice(-output.charsMax) };
   }
 
   async #stop(id: string, signal: AbortSignal): Promise<void> {
-    const { engine } = this.#parts;
-    await engine.stopContainer(id, deadlines.offlineStopMs / 1000, signal);
-    const { ExitCode: code } = (await engine.inspectContainer(id, signal)).State;
+    const { engine, clock } = this.#parts;
+    await retryCall(clock, () => engine.stopContainer(id, deadlines.offlineStopMs / 1000, signal));
+    const { ExitCode: code } = await this.#state(id, signal);
     if (!cleanExitCodes.has(code))
       throw refused(`the temporary server did not stop cleanly, but exited with code ${code}`);
   }
 
   async #remove(container: string, stopsFirst: boolean, signal: AbortSignal): Promise<void> {
-    const { engine } = this.#parts;
+    const { engine, clock } = this.#parts;
     const seconds = deadlines.offlineStopMs / 1000;
-    if (stopsFirst) await unlessCode('notFound', engine.stopContainer(container, seconds, signal));
     const options = { force: true, volumes: true };
-    await unlessCode('notFound', engine.removeContainer(container, options, signal));
+    await retryCall(clock, async () => {
+      if (stopsFirst)
+        await unlessCode('notFound', engine.stopContainer(container, seconds, signal));
+      await unlessCode('notFound', engine.removeContainer(container, options, signal));
+    });
   }
 }
 
