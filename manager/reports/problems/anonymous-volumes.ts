@@ -30,10 +30,11 @@ export function* anonymousVolumeFindings({
 
 /** An update outside a release asks no question, and accepted leftovers still take up space. */
 function droppedData(view: StoreView, { id, current }: ServiceRow): Finding | undefined {
-  const { name } = current.spec;
-  const volume = droppedVolumesOf(view, current.spec).find((one) =>
-    copiesOf(view, one.name).some(({ copy }) => !copy.empty),
-  );
+  const { name, task } = current.spec;
+  // The spec may mount such a volume by name at another path, as an upgrade to PostgreSQL 18 requires.
+  const volume = droppedVolumesOf(view, current.spec)
+    .filter((one) => !task?.container?.mounts.some(({ source }) => source === one.name))
+    .find((one) => copiesOf(view, one.name).some(({ copy }) => !copy.empty));
   return (
     volume && {
       kind: 'volume-anonymous',
