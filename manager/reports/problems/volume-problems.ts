@@ -144,7 +144,7 @@ function failedOperation(
   const Remedy =
     failureCode(operation) === 'damaged'
       ? `run "shoal volume verify ${shellQuote(id)}" to find the damage, and restore a snapshot that "shoal volume snapshots ${shellQuote(id)}" does not mark as damaged; if there is none, "shoal volume repair ${shellQuote(id)}" backs up the present data. The failed restore changed no data, and this problem ends an hour after it, or with the next restore`
-      : `repeat the ${verb} with ${operation.source ? 'the same deploy' : `"shoal volume ${repeatCommand(view, id, operation)}"`}`;
+      : `repeat the ${verb} with ${operation.source ? 'the same deploy' : `"shoal volume ${repeatCommand(view, id, operation)}"`} once the cause is removed; otherwise this problem ends an hour after the failure`;
   return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
 }
 

@@ -211,7 +211,7 @@ describe('a restore', () => {
     expect(rig.problems()).toMatchObject([
       {
         Kind: 'operation-failed',
-        Remedy: expect.stringMatching(/"shoal volume restore data \w+"/),
+        Remedy: expect.stringMatching(/"shoal volume restore data \w+" once the cause.*an hour/),
       },
     ]);
   });
