@@ -7,7 +7,7 @@ import { SimApi } from './compose/api.ts';
 import { runShoal } from './compose/shoal.ts';
 import { calmOptions } from './runner/options.ts';
 import { runSeed } from './runner/run-seed.ts';
-import { upgradeRow } from './volumes/postgres.ts';
+import { majorOfFiles, versionWrite } from './volumes/postgres.ts';
 import type { World } from './world.ts';
 
 /** The row that the old version writes just before its stop. */
@@ -57,7 +57,7 @@ async function upgrade(world: World, victim, phase: ReturnPhase, DEFECT = '') {
     versions.set(`store:1@${world.registry.find('store:1').digest}`, version);
   };
   const versionOf = ({ container }) => versions.get(container.body.Image);
-  const ofFiles = (one) => (one.node.volumes.writesOf(one.volume).includes(upgradeRow) ? 18 : 15);
+  const ofFiles = (one) => majorOfFiles(one.node.volumes.writesOf(one.volume)) ?? 15;
   const wrongStarts = [];
   world.programs.started = (one) => {
     const isBeside = one.node.engine
@@ -70,9 +70,10 @@ async function upgrade(world: World, victim, phase: ReturnPhase, DEFECT = '') {
   publish(15);
   expect(await deploy([], {})).toMatchObject({ code: 0 });
   const [{ node, volume }] = world.programs.running;
-  publish(18);
+  publish(17);
   await deploy(['--detach'], { DEFECT });
   await untilPhase(ReturnPhase.returnUpgradeWanted);
+  node.volumes.append(volume, versionWrite(15));
   node.volumes.append(volume, lastRow);
   await untilPhase(phase);
   if (phase === ReturnPhase.returnUpgrading) await world.sleep(10_000);
@@ -83,15 +84,15 @@ async function upgrade(world: World, victim, phase: ReturnPhase, DEFECT = '') {
   expect(node.volumes.writesOf(volume)).toContain(lastRow);
   // Either way, a deploy without the defect ends on the new version.
   expect(await deploy([], {})).toMatchObject({ code: 0 });
-  expect([world.programs.running.map(versionOf), wrongStarts]).toEqual([[18], []]);
+  expect([world.programs.running.map(versionOf), wrongStarts]).toEqual([[17], []]);
   return running;
 }
 
 const cases = [
   // The load fails if its node has been given up by then.
-  ['stop', ReturnPhase.returnUpgradeWanted, '', [15, 18]],
+  ['stop', ReturnPhase.returnUpgradeWanted, '', [15, 17]],
   ['load', ReturnPhase.returnUpgrading, '', [15]],
-  ['swap', ReturnPhase.returnSwapping, '', [18]],
+  ['swap', ReturnPhase.returnSwapping, '', [17]],
   ['failing start', ReturnPhase.returnReady, 'crashes', [15]],
   ['way back', ReturnPhase.returnRestoring, 'crashes', [15]],
 ] as const;

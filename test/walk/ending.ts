@@ -163,7 +163,13 @@ async function problemsOf(cluster: WalkCluster): Promise<readonly Problem[] | un
   const problems = await checkedProblems(cluster);
   const faults = cluster.faultsSince(cluster.nowMs() - 3_600_000);
   return problems?.filter(
-    ({ Kind: kind, Subject }) => !isExcused(cluster, 'C7', { kind, nodes: [Subject.Name], faults }),
+    (one) =>
+      !isExcused(cluster, 'C7', {
+        kind: one.Kind,
+        text: textOf([one]),
+        nodes: [one.Subject.Name],
+        faults,
+      }),
   );
 }
 

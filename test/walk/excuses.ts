@@ -9,6 +9,9 @@ export const aftermathMs = 60_000;
 export const givenUpMs = 20_000;
 /** A disk or an engine that does not answer for this long is stalled. */
 const stalledMs = 8000;
+/** docs/reference/restore.md promises this refusal. */
+const otherVersion =
+  /the data is that of PostgreSQL (\d+), but \S+ runs PostgreSQL (?!\1\.)\d+\. Nothing was changed/;
 
 /** What a check has seen. Each check adds the fields that its rows read. */
 interface Facts {
@@ -118,6 +121,13 @@ const excuses = {
       hit('slow')({ nodes, faults: faults.filter(({ endedMs }) => endedMs === Infinity) }),
     'a clock has jumped in the last hour': ({ kind, faults }) =>
       kind === 'clock-wrong' && faults.some((one) => has(one, 'clock')),
+    'a restore of another PostgreSQL version was refused, and the remedy says when that ends': ({
+      kind,
+      text,
+    }) =>
+      kind === 'volume-operation-failed' &&
+      otherVersion.test(text) &&
+      text.includes('this problem ends an hour after'),
     // docs/reference/problems.md promises this problem for that long.
     'three faults have crashed the service, the last within ten minutes': (facts) => {
       const hits = facts.faults.filter(({ services }) => services?.includes(facts.nodes[0]));
@@ -153,6 +163,8 @@ const excuses = {
       /^nothing was changed.*repeat the command with --accept/.test(text),
     'it has waited for a move, changed nothing, and names the way back': ({ text }) =>
       /^nothing was changed, because volume \S+ has moved .*"shoal volume move /.test(text),
+    'it has refused the files of another PostgreSQL version': ({ kind, text }) =>
+      kind === 'restore' && otherVersion.test(text),
     'it was waiting when the user removed its stack with the volumes': ({ text }) =>
       text === 'its stack was removed',
     'a later command has cancelled it': ({ text, hasOverlap }) =>

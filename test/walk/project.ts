@@ -28,7 +28,7 @@ export interface Database {
   readonly image: string;
   readonly version: number;
   readonly isChecked: boolean;
-  /** The key of its volume. Without one, it has only those of its image. */
+  /** The key of its volume, or the full name of one that the stack has. Without one, it has only those of its image. */
   readonly volume: string;
   /** The volume has a `name`, so all stacks of the project mean the same one. */
   readonly isFixedName: boolean;
@@ -139,7 +139,7 @@ export function composeFile(
   };
   const volumes = {
     ...(web.volume && { [web.volume]: {} }),
-    ...(db?.volume && { [db.volume]: db.isFixedName ? { name: `orders-${db.volume}` } : {} }),
+    ...(db?.volume && { [db.volume]: volumeDefinition(db, stack) }),
   };
   return JSON.stringify(
     { name: stack, services, volumes, ...(updates && { 'x-shoal': { updates } }) },
@@ -220,7 +220,7 @@ function webService(
 }
 
 function databaseService(db: Database, stack: string): object {
-  const path = db.image.startsWith('postgres') ? '/var/lib/postgresql/data' : '/data';
+  const path = db.image.startsWith('postgres') ? databases[db.image].volume : '/data';
   return {
     image: db.image,
     restart: 'always',
@@ -231,6 +231,11 @@ function databaseService(db: Database, stack: string): object {
     volumes: db.volume ? [`${db.volume}:${path}`] : [],
     deploy: { labels: { 'shoal.backup.mode': db.backupMode } },
   };
+}
+
+function volumeDefinition({ volume, isFixedName }: Database, stack: string): object {
+  if (volume.startsWith(`${stack}_`)) return { name: volume };
+  return isFixedName ? { name: `orders-${volume}` } : {};
 }
 
 function cronService(seconds: number): object {

@@ -106,7 +106,7 @@ export class User {
     await this.#cluster.sleep(restMs);
   }
 
-  /** Deploys the project. If the verdict advises it, a singleton stops first from then on. */
+  /** Deploys the project. If the verdict advises it, a singleton stops first from then on, or the database mounts its image's volume by name. */
   async deploy({ stack, defect, flags, isStored }: Change, manner: Manner): Promise<Outcome> {
     const cluster = this.#cluster;
     const project = this.project;
@@ -137,6 +137,9 @@ export class User {
     await judgeVerdict(cluster, clients, { ...known, isOverruled }, verdictOf(outcome));
     if (advisesStopFirst(project, verdictOf(outcome)))
       this.project = edited(project, { change: { worker: { stopsFirst: true } } });
+    const volume = /keeps its data in \S+: mount the volume (\S+) at/.exec(outcome.text)?.[1];
+    if (volume !== undefined && stack === production)
+      this.project = edited(this.project, { change: { db: { volume } } });
     if (outcome.code !== 0) return outcome;
     this.suspicion = defect === undefined ? 'unexplained' : `a version that ${defect}`;
     if (isOverruled && rival.kind !== 'restore') return outcome;

@@ -14,6 +14,7 @@ export const composeImages: readonly FakeImage[] = [...others, ...Object.keys(da
     isLocal: false,
     pullMs: reference === 'site:2' ? 12_000 : 1500,
     volumes: [databases[reference]?.volume ?? []].flat(),
+    pgdata: reference.startsWith('postgres') ? databases[reference].directory : undefined,
     program,
   }),
 );

@@ -11,6 +11,7 @@ import type { Receipt } from '../../walk/cluster.ts';
 import { databases } from '../../walk/project.ts';
 import type { SimNode } from '../machines/sim-node.ts';
 import type { SimClock } from '../runner/sim-clock.ts';
+import { isVersionWrite, majorOfFiles, majorOfImage, versionWrite } from '../volumes/postgres.ts';
 import { baseFile } from './built-images.ts';
 import { variableOf } from './images.ts';
 import type { Registry } from './registry.ts';
@@ -338,13 +339,17 @@ export class Programs {
   }
 
   #rowsOf({ node, volume, container }: Process): readonly number[] {
-    return volume === '' ? (this.#layers.get(container) ?? []) : node.volumes.writesOf(volume);
+    if (volume === '') return this.#layers.get(container) ?? [];
+    return node.volumes.writesOf(volume).filter((write) => !isVersionWrite(write));
   }
 
   #append(process: Process, row: number): void {
     const { node, volume, container } = process;
-    if (volume === '') this.#layers.set(container, [...this.#rowsOf(process), row]);
-    else node.volumes.append(volume, row);
+    if (volume === '') return void this.#layers.set(container, [...this.#rowsOf(process), row]);
+    const major = majorOfImage(imageOf(container));
+    if (major && major !== majorOfFiles(node.volumes.writesOf(volume)))
+      node.volumes.append(volume, versionWrite(major));
+    node.volumes.append(volume, row);
   }
 
   /** Answers one request on each connection to the container's address in the ingress network. */

@@ -53,7 +53,7 @@ export function volumeParts(
     timeMs: clock.wallMs(),
     hostname: node.name,
   });
-  const { fillEmpty, output, ...postgres } = simPostgres(node.volumes, files, clock);
+  const { fillEmpty, output, ...postgres } = simPostgres(node, files, clock);
   const restic = { storage, copies: node.volumes, files, stamp, work };
   return {
     callHandlers: [],
@@ -77,7 +77,7 @@ export function volumeParts(
       clearScratch: async () => undefined,
       storageHostOf: async () => '',
       containers: options.faults.includes('unpauseHangs')
-        ? enginePauses(node, life, parts.clock)
+        ? override(enginePauses(node, life, parts.clock), { output })
         : { ...simContainers(node.engine, life), output },
       shadows: simShadows(restic, delay),
       files: held(Object.assign(files, { fillEmpty }), life, delay),

@@ -460,6 +460,7 @@ export class FakeEngine implements EngineApi {
         RepoDigests: held.image.repoDigests ?? [],
         ...(held.image.volumes?.length ? { Volumes: held.image.volumes } : {}),
         ...(held.image.database ? { Database: held.image.database } : {}),
+        ...(held.image.pgdata ? { Pgdata: held.image.pgdata } : {}),
       };
     });
   }

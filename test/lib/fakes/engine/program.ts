@@ -60,6 +60,8 @@ export interface FakeImage {
   readonly registryDigest?: string;
   /** The version of the database that its variables name, such as `Redis 8.6`. */
   readonly database?: string | undefined;
+  /** Its variable `PGDATA`. */
+  readonly pgdata?: string | undefined;
   /** The image's CPU architecture, as a GOARCH name; default `amd64`. */
   readonly architecture?: string;
   readonly pullMs?: number;
