@@ -21,8 +21,7 @@ export interface DockerClient {
 
 const named = process.env['SHOAL_TEST_CLIENT'] ?? '';
 const places = named === '' ? ['/usr/local/bin/docker', '/usr/bin/docker'] : [named];
-/** This ends a command that hangs. A suite runs several clusters at once, so a deploy can take minutes. */
-const commandLimitMs = 240_000;
+const commandLimitMs = 120_000;
 
 /**
  * The stock clients to test with: the program that SHOAL_TEST_CLIENT names, or else the first one found, and in a long run one of each
